@@ -5,20 +5,21 @@
  * message. Reads and tails fail over to another node.
  */
 
-import { type HandoverOptions, handOver, type Successor } from './lib/client/admin/handover.ts';
-import type { Health } from './lib/client/admin/health.ts';
+import { READ_WAIT_MS, TAIL_COMMENT_MS } from './lib/protocol/limits.ts';
+import { type HandoverOptions, handOver, type Successor } from './lib/sdk/client/admin/handover.ts';
+import type { Health } from './lib/sdk/client/admin/health.ts';
 import {
   type ChangedMembers,
   type ChangeOptions,
   changeMembers,
   type MemberList,
   readMembers,
-} from './lib/client/admin/members.ts';
-import { trimLog } from './lib/client/admin/trim.ts';
-import { SendQueue } from './lib/client/append/send-queue.ts';
-import type { Retry } from './lib/client/backoff.ts';
-import { warnOnRejection } from './lib/client/callbacks.ts';
-import { CancelScope } from './lib/client/cancel-scope.ts';
+} from './lib/sdk/client/admin/members.ts';
+import { trimLog } from './lib/sdk/client/admin/trim.ts';
+import { SendQueue } from './lib/sdk/client/append/send-queue.ts';
+import type { Retry } from './lib/sdk/client/backoff.ts';
+import { warnOnRejection } from './lib/sdk/client/callbacks.ts';
+import { CancelScope } from './lib/sdk/client/cancel-scope.ts';
 import {
   type MessageList,
   type MessageStatus,
@@ -27,14 +28,14 @@ import {
   pickIds,
   pickSeqs,
   type RetryOptions,
-} from './lib/client/consume/pending.ts';
-import { ConsumerRequests } from './lib/client/consume/requests.ts';
+} from './lib/sdk/client/consume/pending.ts';
+import { ConsumerRequests } from './lib/sdk/client/consume/requests.ts';
 import type {
   ReplayOptions,
   ReplayPreview,
   ResetOptions,
   ResetPreview,
-} from './lib/client/consume/reset.ts';
+} from './lib/sdk/client/consume/reset.ts';
 import type {
   AbortableHandler,
   ConsumeOptions,
@@ -45,12 +46,12 @@ import type {
   FilterOptions,
   Handler,
   RetryDeadOptions,
-} from './lib/client/consume/types.ts';
-import { consume } from './lib/client/consume/worker.ts';
-import { type DecideOptions, type Decider, decide } from './lib/client/decide.ts';
-import { DecisionWarnings } from './lib/client/decision-warnings.ts';
-import { OtherLogError } from './lib/client/errors.ts';
-import { checkOptionNames, type Method } from './lib/client/option-names.ts';
+} from './lib/sdk/client/consume/types.ts';
+import { consume } from './lib/sdk/client/consume/worker.ts';
+import { type DecideOptions, type Decider, decide } from './lib/sdk/client/decide.ts';
+import { DecisionWarnings } from './lib/sdk/client/decision-warnings.ts';
+import { OtherLogError } from './lib/sdk/client/errors.ts';
+import { checkOptionNames, type Method } from './lib/sdk/client/option-names.ts';
 import {
   type AppendOptions,
   type CallOptions,
@@ -65,23 +66,23 @@ import {
   type TrimOptions,
   type WaitOptions,
   type Written,
-} from './lib/client/options.ts';
-import type { ReadAttempt } from './lib/client/read/hedge.ts';
+} from './lib/sdk/client/options.ts';
+import type { ReadAttempt } from './lib/sdk/client/read/hedge.ts';
 import {
   type CurrentBatch,
   type CurrentOptions,
   readCurrent,
-} from './lib/client/read/read-current.ts';
+} from './lib/sdk/client/read/read-current.ts';
 import {
   type Page,
   readEntries,
   readFromAny,
   readOne,
   readPage,
-} from './lib/client/read/read-failover.ts';
-import { snapshotReadOptions, snapshotTailOptions } from './lib/client/read/snapshot.ts';
-import { followEntries } from './lib/client/read/tail.ts';
-import { collectBatches } from './lib/client/read/tail-batches.ts';
+} from './lib/sdk/client/read/read-failover.ts';
+import { snapshotReadOptions, snapshotTailOptions } from './lib/sdk/client/read/snapshot.ts';
+import { followEntries } from './lib/sdk/client/read/tail.ts';
+import { collectBatches } from './lib/sdk/client/read/tail-batches.ts';
 import {
   type AnyUse,
   type Call,
@@ -89,7 +90,7 @@ import {
   type Widened,
   type WithTimeStrings,
   type WithTimes,
-} from './lib/client/released-programs.ts';
+} from './lib/sdk/client/released-programs.ts';
 import {
   type Entry,
   type HeldEntry,
@@ -99,16 +100,15 @@ import {
   type TailBatch,
   type TailEntry,
   type WriteConcern,
-} from './lib/client/responses.ts';
-import { retryUntilAcked } from './lib/client/routing/master-retry.ts';
-import { NodePool, urlOfNode } from './lib/client/routing/node-pool.ts';
-import type { TagFilter } from './lib/client/tags.ts';
-import { copyFilter } from './lib/client/tags.ts';
-import { Transport } from './lib/client/transport.ts';
-import { READ_WAIT_MS, TAIL_COMMENT_MS } from './lib/protocol/limits.ts';
+} from './lib/sdk/client/responses.ts';
+import { retryUntilAcked } from './lib/sdk/client/routing/master-retry.ts';
+import { NodePool, urlOfNode } from './lib/sdk/client/routing/node-pool.ts';
+import type { TagFilter } from './lib/sdk/client/tags.ts';
+import { copyFilter } from './lib/sdk/client/tags.ts';
+import { Transport } from './lib/sdk/client/transport.ts';
 
 // Users also construct these types in their tests, so any new field must be optional.
-export type { HandoverOptions, Successor } from './lib/client/admin/handover.ts';
+export type { HandoverOptions, Successor } from './lib/sdk/client/admin/handover.ts';
 export type {
   CandidateHealth,
   DamagedRange,
@@ -118,14 +118,14 @@ export type {
   Member,
   ReaderHealth,
   SecondaryHealth,
-} from './lib/client/admin/health.ts';
+} from './lib/sdk/client/admin/health.ts';
 export type {
   ChangedMembers,
   ChangeOptions,
   ListedMember,
   MemberList,
-} from './lib/client/admin/members.ts';
-export { PermanentError, Snooze } from './lib/client/consume/handler-errors.ts';
+} from './lib/sdk/client/admin/members.ts';
+export { PermanentError, Snooze } from './lib/sdk/client/consume/handler-errors.ts';
 export type {
   MessageList,
   MessageState,
@@ -134,13 +134,13 @@ export type {
   PendingOptions,
   PendingState,
   RetryOptions,
-} from './lib/client/consume/pending.ts';
+} from './lib/sdk/client/consume/pending.ts';
 export type {
   ReplayOptions,
   ReplayPreview,
   ResetOptions,
   ResetPreview,
-} from './lib/client/consume/reset.ts';
+} from './lib/sdk/client/consume/reset.ts';
 export type {
   AbortableHandler,
   ConsumeOptions,
@@ -153,15 +153,15 @@ export type {
   Handler,
   HandlerContext,
   RetryDeadOptions,
-} from './lib/client/consume/types.ts';
-export type { DecideOptions, Decider, Decision } from './lib/client/decide.ts';
+} from './lib/sdk/client/consume/types.ts';
+export type { DecideOptions, Decider, Decision } from './lib/sdk/client/decide.ts';
 export {
   ConflictError,
   LogResetError,
   NoAnswerError,
   ProblemError,
   TrimmedError,
-} from './lib/client/errors.ts';
+} from './lib/sdk/client/errors.ts';
 export type {
   AppendOptions,
   CallOptions,
@@ -174,10 +174,10 @@ export type {
   TailOptions,
   TrimOptions,
   WaitOptions,
-} from './lib/client/options.ts';
+} from './lib/sdk/client/options.ts';
 // A program's declarations name these if it exports a bound method.
-export type { AnyUse, Call, Widened, WithTimes } from './lib/client/released-programs.ts';
-export type { TagFilter, Tags, Unless } from './lib/client/tags.ts';
+export type { AnyUse, Call, Widened, WithTimes } from './lib/sdk/client/released-programs.ts';
+export type { TagFilter, Tags, Unless } from './lib/sdk/client/tags.ts';
 export type {
   CurrentBatch,
   CurrentOptions,

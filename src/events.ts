@@ -19,21 +19,21 @@ import type {
   TailOptions,
   WithTimeStrings,
 } from './client.ts';
-import { rejectUnknownOptions, requireFunction } from './lib/client/arguments.ts';
-import { WAITS_FOR_ROOM, WARNS_OF_HANG } from './lib/client/consume/work-options.ts';
-import { emitWarning } from './lib/client/stall-warning.ts';
-import { type Awaitable, mapInOrder } from './lib/events/awaitable.ts';
-import { Codec, isEmptyDecision, toDecision } from './lib/events/codec.ts';
-import type { EventDefinitions, EventInput, EventOf } from './lib/events/definition.ts';
-import { EntityKind } from './lib/events/entities/entities.ts';
-import type { Entities, EntityId, EntityOptions } from './lib/events/entities/types.ts';
-import { FinalHandler } from './lib/events/final-failure.ts';
+import { rejectUnknownOptions, requireFunction } from './lib/sdk/client/arguments.ts';
+import { WAITS_FOR_ROOM, WARNS_OF_HANG } from './lib/sdk/client/consume/work-options.ts';
+import { emitWarning } from './lib/sdk/client/stall-warning.ts';
+import { type Awaitable, mapInOrder } from './lib/sdk/events/awaitable.ts';
+import { Codec, isEmptyDecision, toDecision } from './lib/sdk/events/codec.ts';
+import type { EventDefinitions, EventInput, EventOf } from './lib/sdk/events/definition.ts';
+import { EntityKind } from './lib/sdk/events/entities/entities.ts';
+import type { Entities, EntityId, EntityOptions } from './lib/sdk/events/entities/types.ts';
+import { FinalHandler } from './lib/sdk/events/final-failure.ts';
 import {
   type AnyHandler,
   type StatusSource,
   toTracedDecision,
   wrapHandler,
-} from './lib/events/handler.ts';
+} from './lib/sdk/events/handler.ts';
 import {
   type EventFilter,
   type EventReadOptions,
@@ -41,14 +41,14 @@ import {
   listInheritedOptions,
   resolveFilter,
   toOwnOptions,
-} from './lib/events/options.ts';
-import { decodeBatches, decodeEntries, startRead } from './lib/events/reader.ts';
-import { runSchedule, type ScheduleOptions } from './lib/events/schedule.ts';
-import { type OpenTelemetry, Tracing } from './lib/events/tracing.ts';
-import { checkWorkOptions, dispatchJobs } from './lib/events/work.ts';
-import { Writer } from './lib/events/writer.ts';
+} from './lib/sdk/events/options.ts';
+import { decodeBatches, decodeEntries, startRead } from './lib/sdk/events/reader.ts';
+import { runSchedule, type ScheduleOptions } from './lib/sdk/events/schedule.ts';
+import { type OpenTelemetry, Tracing } from './lib/sdk/events/tracing.ts';
+import { checkWorkOptions, dispatchJobs } from './lib/sdk/events/work.ts';
+import { Writer } from './lib/sdk/events/writer.ts';
 
-export { type EventDefinition, event } from './lib/events/definition.ts';
+export { type EventDefinition, event } from './lib/sdk/events/definition.ts';
 export type {
   CommandOptions,
   CommandReceipt,
@@ -57,8 +57,8 @@ export type {
   EntityId,
   EntityOptions,
   LoadedEntity,
-} from './lib/events/entities/types.ts';
-export { type EventIssue, InvalidEventError } from './lib/events/invalid-event.ts';
+} from './lib/sdk/events/entities/types.ts';
+export { type EventIssue, InvalidEventError } from './lib/sdk/events/invalid-event.ts';
 export type {
   Awaitable,
   EventDefinitions,

@@ -1,6 +1,6 @@
 /** The measurements of the `large-log` scenario that are the same for both systems. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { newKey } from '../../src/lib/client/append/idempotency-key.ts';
+import { newKey } from '../../src/lib/sdk/client/append/idempotency-key.ts';
 import { median } from '../measure/statistics.ts';
 import { readCpuMs, readPeakResidentBytes, readResidentBytes } from '../measure/usage.ts';
 import { settings } from '../settings.ts';

@@ -4,7 +4,7 @@ import { it, type TestContext } from 'node:test';
 import { runInNewContext } from 'node:vm';
 import { NoAnswerError } from '../../src/client.ts';
 import { EventLog } from '../../src/events.ts';
-import { warnOnRejection } from '../../src/lib/client/callbacks.ts';
+import { warnOnRejection } from '../../src/lib/sdk/client/callbacks.ts';
 import { Outbox } from '../../src/postgres.ts';
 import { waitFor } from '../support/wait.ts';
 import { deliver, INFO, scriptedNode } from './consume/fake-node.ts';

@@ -7,8 +7,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ReplicatedLogClient } from '../../src/client.ts';
-import { isProcessKeptAlive } from '../../src/lib/client/line-stream/process-alive.ts';
-import { RouteHealth } from '../../src/lib/client/line-stream/route-health.ts';
+import { isProcessKeptAlive } from '../../src/lib/sdk/client/line-stream/process-alive.ts';
+import { RouteHealth } from '../../src/lib/sdk/client/line-stream/route-health.ts';
 import { limitConnections } from '../support/http/limit-connections.mjs';
 
 const [url = '', company = '', pool] = process.argv.slice(2);

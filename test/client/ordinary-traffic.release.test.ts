@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { BulkStream } from '../../src/lib/client/line-stream/bulk-stream.ts';
+import { BulkStream } from '../../src/lib/sdk/client/line-stream/bulk-stream.ts';
 import { CommandRun } from '../support/command.ts';
 import { messages } from '../support/http/client.ts';
 import { startProxy } from '../support/http/http-proxy.ts';

@@ -1,8 +1,8 @@
 /** A test may replace the global `fetch` while a client that it shares with earlier tests has an open stream. */
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
-import { BulkStream } from '../../src/lib/client/line-stream/bulk-stream.ts';
-import { StreamOpener } from '../../src/lib/client/line-stream/stream-opener.ts';
+import { BulkStream } from '../../src/lib/sdk/client/line-stream/bulk-stream.ts';
+import { StreamOpener } from '../../src/lib/sdk/client/line-stream/stream-opener.ts';
 import { startMaster } from '../support/nodes/local.ts';
 import { waitFor } from '../support/wait.ts';
 import { startWorker } from './consume/support.ts';

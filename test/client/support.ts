@@ -2,8 +2,8 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { TestContext } from 'node:test';
 import { ReplicatedLogClient, type TailEntry, type TailOptions } from '../../src/client.ts';
-import { RouteHealth } from '../../src/lib/client/line-stream/route-health.ts';
-import { HEDGE_MS } from '../../src/lib/client/read/hedge.ts';
+import { RouteHealth } from '../../src/lib/sdk/client/line-stream/route-health.ts';
+import { HEDGE_MS } from '../../src/lib/sdk/client/read/hedge.ts';
 import { listen } from '../lib/http/listen.ts';
 import { validatingFetch } from '../support/http/validating-fetch.ts';
 import { holdTimers } from '../support/time.ts';

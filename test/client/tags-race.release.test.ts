@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ConflictError, type ReplicatedLogClient } from '../../src/client.ts';
-import { splitIntoGroups } from '../../src/lib/client/append/bulk-builder.ts';
-import type { PendingAppend } from '../../src/lib/client/append/pending-append.ts';
+import { splitIntoGroups } from '../../src/lib/sdk/client/append/bulk-builder.ts';
+import type { PendingAppend } from '../../src/lib/sdk/client/append/pending-append.ts';
 import { missingHistory } from '../releases/history.ts';
 import { OldRelease } from '../support/nodes/old-release.ts';
 import { processes } from '../support/nodes/processes.ts';

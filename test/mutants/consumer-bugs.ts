@@ -140,7 +140,7 @@ export const CONSUMER_BUGS: Bugs = {
       test: ['consumers/replication.test.ts', 'keeps the local table unless another is newer'],
     },
   },
-  'client/consume/worker.ts': {
+  'sdk/client/consume/worker.ts': {
     'work: onFinalFailure forgets its limit when the settings are read again': {
       text: 'const before = this.#info; this.#info = this.#limitAttempts(info);',
       replacement: 'const before = this.#info; this.#info = info;',

@@ -2,7 +2,7 @@
 import type { FeatureBugs } from './mutant.ts';
 
 export const DECISION_BUGS: FeatureBugs = {
-  'src/lib/client/decide.ts': {
+  'src/lib/sdk/client/decide.ts': {
     'decide: a null is not confirmed': {
       text: "'error' in outcome || outcome.value === null",
       replacement: "'error' in outcome",
@@ -41,7 +41,7 @@ export const DECISION_BUGS: FeatureBugs = {
       guarantee: 'A decision reads at its `readConcern`',
     },
   },
-  'src/lib/client/read/match-history.ts': {
+  'src/lib/sdk/client/read/match-history.ts': {
     'decide: each attempt reads the whole history': {
       text: "position.includes('-')",
       replacement: 'false',

@@ -2,7 +2,7 @@
 import type { FeatureBugs } from './mutant.ts';
 
 export const OUTBOX_BUGS: FeatureBugs = {
-  'src/lib/postgres/append-rows.ts': {
+  'src/lib/sdk/postgres/append-rows.ts': {
     'outbox: the relay ignores its idempotency keys': {
       text: 'content, { key: row.key,',
       replacement: 'content, {',
@@ -52,7 +52,7 @@ export const OUTBOX_BUGS: FeatureBugs = {
       guarantee: 'An `add` wakes its relay',
     },
   },
-  'src/lib/postgres/relay-store.ts': {
+  'src/lib/sdk/postgres/relay-store.ts': {
     'outbox: a late commit gets a turn that is done': {
       text: 'array_position((SELECT ids FROM batch), id)',
       replacement: '2 * id - 3',
@@ -73,14 +73,14 @@ export const OUTBOX_BUGS: FeatureBugs = {
       guarantee: 'Only an appended row is recorded as sent',
     },
   },
-  'src/lib/postgres/log-change.ts': {
+  'src/lib/sdk/postgres/log-change.ts': {
     'outbox: nothing is sent again after a restore': {
       text: 'earlierLogs, unrelatedTurn: turn, doneTurn: turn }',
       replacement: 'earlierLogs, unrelatedTurn: turn, doneTurn: from.doneTurn }',
       guarantee: 'A restore of the log loses no row',
     },
   },
-  'src/lib/postgres/relay.ts': {
+  'src/lib/sdk/postgres/relay.ts': {
     'outbox: a failed row is not reported': {
       text: 'rejections.push({ id, error: outcome.error });',
       guarantee: 'A rejected row is kept and reported, and blocks no other',
@@ -99,7 +99,7 @@ export const OUTBOX_BUGS: FeatureBugs = {
       guarantee: 'A relay outlasts emptied tables',
     },
   },
-  'src/lib/postgres/relay-database.ts': {
+  'src/lib/sdk/postgres/relay-database.ts': {
     "outbox: a pooler may send the relay's reads to a replica": {
       text: '"no.rows") FOR SHARE',
       replacement: '"no.rows")',
@@ -115,7 +115,7 @@ export const OUTBOX_BUGS: FeatureBugs = {
       guarantee: 'A relay piles up no server processes',
     },
   },
-  'src/lib/postgres/repair.ts': {
+  'src/lib/sdk/postgres/repair.ts': {
     'outbox: a rebuild skips the claimed rows': {
       text: 'WHERE seq IS NULL AND',
       replacement: 'WHERE false AND',

@@ -50,7 +50,7 @@ export const RATE_LIMIT_BUGS: FeatureBugs = {
       guarantee: 'A retry counts toward a limit, and waiting costs no attempt',
     },
   },
-  'src/lib/client/consume/prefetch-policy.ts': {
+  'src/lib/sdk/client/consume/prefetch-policy.ts': {
     'rate limit: a worker prefetches': {
       text: '!isPaced &&',
       guarantee: 'A worker prefetches nothing from a consumer that has a limit',

@@ -2,7 +2,7 @@
 import type { FeatureBugs } from './mutant.ts';
 
 export const READ_MODEL_BUGS: FeatureBugs = {
-  'src/lib/postgres/read-model/statement-guard.ts': {
+  'src/lib/sdk/postgres/read-model/statement-guard.ts': {
     'read models: tx outlives its handler': {
       text: "this.#state !== 'running' || ",
       replacement: '',
@@ -29,14 +29,14 @@ export const READ_MODEL_BUGS: FeatureBugs = {
       guarantee: 'A caught `query_timeout` fails the event',
     },
   },
-  'src/lib/postgres/read-model/projector.ts': {
+  'src/lib/sdk/postgres/read-model/projector.ts': {
     'read models: a hung handler keeps its connection': {
       text: 'scope.within(this.#applyBatch(client, take, scope))',
       replacement: 'this.#applyBatch(client, take, scope)',
       guarantee: '`project` closes the connection of a failed handler',
     },
   },
-  'src/lib/postgres/read-model/checkpoint-store.ts': {
+  'src/lib/sdk/postgres/read-model/checkpoint-store.ts': {
     'read models: a failed transaction stays open': {
       text: 'if (id === null) return false;',
       replacement: 'return false;',
@@ -68,14 +68,14 @@ export const READ_MODEL_BUGS: FeatureBugs = {
       guarantee: 'A changed filter is reported',
     },
   },
-  'src/lib/postgres/read-model/batches.ts': {
+  'src/lib/sdk/postgres/read-model/batches.ts': {
     'read models: a batch ends anywhere': {
       text: 'last.time === entry.time',
       replacement: 'false',
       guarantee: 'No transaction ends inside an atomic append',
     },
   },
-  'src/lib/postgres/read-model/applier.ts': {
+  'src/lib/sdk/postgres/read-model/applier.ts': {
     'read models: a handler that returns has committed': {
       text: 'if (seq !== from.seq) return attempt',
       replacement: 'return attempt',
@@ -92,14 +92,14 @@ export const READ_MODEL_BUGS: FeatureBugs = {
       guarantee: 'A failing event is reported after the earlier appends are applied',
     },
   },
-  'src/lib/postgres/read-model/follow-settings.ts': {
+  'src/lib/sdk/postgres/read-model/follow-settings.ts': {
     'read models: an unknown type is skipped': {
       text: 'InvalidEventError)) throw error;',
       replacement: 'InvalidEventError)) return null;',
       guarantee: 'An unknown type waits for newer code',
     },
   },
-  'src/lib/postgres/read-model/source.ts': {
+  'src/lib/sdk/postgres/read-model/source.ts': {
     'read models: caughtUp waits for one page': {
       text: 'page.length === BACKLOG_PAGE_ENTRIES',
       replacement: 'false',

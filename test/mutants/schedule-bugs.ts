@@ -2,7 +2,7 @@
 import type { FeatureBugs } from './mutant.ts';
 
 export const SCHEDULE_BUGS: FeatureBugs = {
-  'src/lib/events/tick-log.ts': {
+  'src/lib/sdk/events/tick-log.ts': {
     'schedule: a tick is unconditional': {
       text: "{ tags, unless, w: 'majority', key,",
       replacement: "{ tags, w: 'majority',",
@@ -29,13 +29,13 @@ export const SCHEDULE_BUGS: FeatureBugs = {
       guarantee: "A late result with a tick's tags repeats no tick",
     },
   },
-  'src/lib/events/tick-retention.ts': {
+  'src/lib/sdk/events/tick-retention.ts': {
     'schedule: since allows for a minute of skew at any retention': {
       text: ', retainMs / 4, keptMs / 4',
       guarantee: 'The allowance for clock skew is at most a quarter of the retention',
     },
   },
-  'src/lib/events/schedule.ts': {
+  'src/lib/sdk/events/schedule.ts': {
     'schedule: a new schedule begins in the past': {
       text: '#fallback = Date.now();',
       replacement: '#fallback = 0;',

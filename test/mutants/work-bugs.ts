@@ -2,7 +2,7 @@
 import type { FeatureBugs } from './mutant.ts';
 
 export const WORK_BUGS: FeatureBugs = {
-  'src/lib/client/consume/result.ts': {
+  'src/lib/sdk/client/consume/result.ts': {
     'work: results have no idempotency key': {
       text: "unless, key, w: 'majority'",
       replacement: "unless, w: 'majority'",
@@ -14,7 +14,7 @@ export const WORK_BUGS: FeatureBugs = {
       guarantee: 'The results of a job are appended at `majority`',
     },
   },
-  'src/lib/events/work.ts': {
+  'src/lib/sdk/events/work.ts': {
     'work: only the first emit counts': {
       text: 'lists.flat()',
       replacement: 'lists.slice(0, 1).flat()',
@@ -50,7 +50,7 @@ export const WORK_BUGS: FeatureBugs = {
       guarantee: 'A job that fails its schema is retried',
     },
   },
-  'src/lib/client/consume/handler-run.ts': {
+  'src/lib/sdk/client/consume/handler-run.ts': {
     'work: a Snooze is a failure': {
       text: "if (outcome.kind === 'snooze')",
       replacement: 'if (false)',
@@ -86,14 +86,14 @@ export const WORK_BUGS: FeatureBugs = {
       guarantee: 'An abort ends the wait for room',
     },
   },
-  'src/lib/events/final-failure.ts': {
+  'src/lib/sdk/events/final-failure.ts': {
     'work: onFinalFailure has no extra delivery': {
       text: 'maxAttempts: maxAttempts + 1',
       replacement: 'maxAttempts',
       guarantee: '`onFinalFailure` is called after a crash in the last attempt',
     },
   },
-  'src/lib/events/missing-handlers.ts': {
+  'src/lib/sdk/events/missing-handlers.ts': {
     'work: a type without a handler waits forever': {
       text: 'if (!fails)',
       guarantee: 'A type without a handler fails after an hour',
@@ -104,7 +104,7 @@ export const WORK_BUGS: FeatureBugs = {
       guarantee: 'Each job without a handler gets its own hour',
     },
   },
-  'src/lib/events/codec.ts': {
+  'src/lib/sdk/events/codec.ts': {
     'work: a message that is not JSON is retried': {
       text: "new InvalidEventError('is not JSON', { seq })",
       replacement: "new Error('the event is not JSON')",
@@ -118,21 +118,21 @@ export const WORK_BUGS: FeatureBugs = {
       guarantee: 'A result waits for room in a full log, and its handler runs once',
     },
   },
-  'src/lib/client/consume/pending-settlements.ts': {
+  'src/lib/sdk/client/consume/pending-settlements.ts': {
     'work: an acknowledged delivery is extended': {
       text: 'this.extend.delete(id)',
       replacement: 'void id',
       guarantee: 'A timely ack is not reported as late',
     },
   },
-  'src/lib/client/consume/worker.ts': {
+  'src/lib/sdk/client/consume/worker.ts': {
     'work: the log id of the start is ignored': {
       text: 'reports.noteLogId(logId);',
       replacement: '',
       guarantee: 'A worker warns after a restore',
     },
   },
-  'src/lib/client/callbacks.ts': {
+  'src/lib/sdk/client/callbacks.ts': {
     "work: a callback's rejection is unhandled": {
       text: 'observeRejection(callback(...args), (error) => warn(error, args[0]))',
       replacement: 'callback(...args)',

@@ -11,14 +11,14 @@ export const WRITE_CONCERN_BUGS: FeatureBugs = {
       guarantee,
     },
   },
-  'src/lib/events/entities/commit.ts': {
+  'src/lib/sdk/events/entities/commit.ts': {
     'false success: an entity waits only a second for a majority': {
       text: "unless, w: 'majority',",
       replacement: "unless, w: 'majority', waitMs: 1000,",
       guarantee,
     },
   },
-  'src/lib/postgres/append-rows.ts': {
+  'src/lib/sdk/postgres/append-rows.ts': {
     'false success: a relay records an interrupted append as sent': {
       text: "Outcome => ({ kind: 'interrupted', error });",
       replacement: "Outcome => ({ kind: 'sent', seq: 1 });",

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it, type TestContext } from 'node:test';
-import { isRetryable } from '../../src/lib/client/errors.ts';
+import { isRetryable } from '../../src/lib/sdk/client/errors.ts';
 import { clientOf } from '../client/support.ts';
 import { processes } from '../support/nodes/processes.ts';
 import { CUTS, Cutter } from './cutter.ts';

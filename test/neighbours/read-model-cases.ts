@@ -4,7 +4,7 @@ import { EventEmitter, once } from 'node:events';
 import { basename } from 'node:path';
 import { after, it, type TestContext } from 'node:test';
 import { ReplicatedLogClient } from '../../src/client.ts';
-import { extractRows } from '../../src/lib/postgres/database.ts';
+import { extractRows } from '../../src/lib/sdk/postgres/database.ts';
 import { type Driver, ReadModelError } from '../../src/postgres.ts';
 import { startPostgres } from '../support/postgres.ts';
 import { range } from '../support/range.ts';

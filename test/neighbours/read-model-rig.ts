@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import type { TestContext } from 'node:test';
 import type { ReplicatedLogClient } from '../../src/client.ts';
 import { EventLog, event } from '../../src/events.ts';
-import { extractRows } from '../../src/lib/postgres/database.ts';
+import { extractRows } from '../../src/lib/sdk/postgres/database.ts';
 import { type Driver, type FollowOptions, ReadModel } from '../../src/postgres.ts';
 import { DEADLINE_MS, explainWith } from '../support/wait.ts';
 import type { Library } from './orm-app/library.ts';

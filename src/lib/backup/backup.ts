@@ -3,17 +3,17 @@
  * response that a master has confirmed, and accepts any other only if no master is available.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { hasRetention } from '../client/admin/health.ts';
-import { CancelScope } from '../client/cancel-scope.ts';
+import type { Frame } from '../core/protocol.ts';
+import type { BackupEnd } from '../replication/backup-rules.ts';
+import { hasRetention } from '../sdk/client/admin/health.ts';
+import { CancelScope } from '../sdk/client/cancel-scope.ts';
 import {
   allNodesUnreachable,
   NoAnswerError,
   ProblemError,
   preferTlsError,
-} from '../client/errors.ts';
-import type { Transport } from '../client/transport.ts';
-import type { Frame } from '../core/protocol.ts';
-import type { BackupEnd } from '../replication/backup-rules.ts';
+} from '../sdk/client/errors.ts';
+import type { Transport } from '../sdk/client/transport.ts';
 import { type BackupContents, BackupDirectory } from './backup-directory.ts';
 import { explainFailure, explainRejection } from './errors.ts';
 import { inspectDirectory } from './inspect.ts';

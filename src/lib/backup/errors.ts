@@ -1,6 +1,7 @@
 /** The permanent failures of a backup, and the advice for each. */
-import { NoAnswerError, ProblemError } from '../client/errors.ts';
+
 import type { BackupEnd } from '../replication/backup-rules.ts';
+import { NoAnswerError, ProblemError } from '../sdk/client/errors.ts';
 import { CorruptFileError, EXIT_DAMAGED, StorageError } from '../storage/disk.ts';
 
 /** A backup or a restore is impossible with these directories or this cluster. */

@@ -6,12 +6,12 @@ import type {
   ReplicatedLogClient,
   ResetPreview,
 } from '../../client.ts';
-import { CancelScope } from '../client/cancel-scope.ts';
-import { ConsumerRequests } from '../client/consume/requests.ts';
-import { NodePool } from '../client/routing/node-pool.ts';
-import { copyFilter, matchesFilter, type TagFilter } from '../client/tags.ts';
-import { Transport } from '../client/transport.ts';
 import { describeMatches as describeSorted } from '../protocol/consumers/difference-text.ts';
+import { CancelScope } from '../sdk/client/cancel-scope.ts';
+import { ConsumerRequests } from '../sdk/client/consume/requests.ts';
+import { NodePool } from '../sdk/client/routing/node-pool.ts';
+import { copyFilter, matchesFilter, type TagFilter } from '../sdk/client/tags.ts';
+import { Transport } from '../sdk/client/transport.ts';
 import { findToken } from './cluster.ts';
 import type { Call } from './command.ts';
 import { note, UsageError } from './errors.ts';

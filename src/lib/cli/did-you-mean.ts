@@ -1,5 +1,5 @@
 /** Suggests a correction for a mistyped command or option. */
-import { isWithinEditDistance } from '../client/edit-distance.ts';
+import { isWithinEditDistance } from '../sdk/client/edit-distance.ts';
 
 /**
  * The first word with the smallest edit distance. Null if every word needs more than two edits, or

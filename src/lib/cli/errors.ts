@@ -1,8 +1,8 @@
 /** Error reporting of the CLI: messages on stderr, and exit codes for scripts. */
 
 import { ConflictError, NoAnswerError, ProblemError } from '../../client.ts';
-import { isRetryable } from '../client/errors.ts';
 import { escapeControls, printableJson } from '../runtime/logging/printable.ts';
+import { isRetryable } from '../sdk/client/errors.ts';
 import { StorageError } from '../storage/disk.ts';
 
 /** Exit codes. Those from 64 to 75 follow sysexits.h, as the nodes' codes do. */

@@ -1,6 +1,6 @@
 /** The options for tags, filters and conditions. An invalid value is a UsageError that names the rule. */
 import type { TagFilter, Tags, Unless } from '../../client.ts';
-import { copyFilter, copyTags, isPosition } from '../client/tags.ts';
+import { copyFilter, copyTags, isPosition } from '../sdk/client/tags.ts';
 import type { Call, Options } from './command.ts';
 import { UsageError } from './errors.ts';
 

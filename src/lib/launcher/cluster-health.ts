@@ -1,5 +1,5 @@
 /** Judges a cluster by the `/health` reports of its nodes. */
-import type { Health, MasterHealth } from '../client/admin/health.ts';
+import type { Health, MasterHealth } from '../sdk/client/admin/health.ts';
 
 /** The report of the only master, if it accepts appends and all other reporting nodes follow it. */
 export function findAgreedMaster(reports: readonly Health[]): MasterHealth | null {

@@ -5,7 +5,7 @@
  * needs one.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { hasRetention } from '../client/admin/health.ts';
+import { hasRetention } from '../sdk/client/admin/health.ts';
 import { PIECE_LENGTH } from './commands.ts';
 import { type ExpiryOptions, Sweeper } from './expiry.ts';
 import { LogSpace, type SpaceOptions } from './log-space.ts';

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { SendQueue } from '../../../src/lib/client/append/send-queue.ts';
-import { NodePool } from '../../../src/lib/client/routing/node-pool.ts';
-import { Transport } from '../../../src/lib/client/transport.ts';
+import { SendQueue } from '../../../src/lib/sdk/client/append/send-queue.ts';
+import { NodePool } from '../../../src/lib/sdk/client/routing/node-pool.ts';
+import { Transport } from '../../../src/lib/sdk/client/transport.ts';
 import { append, assertStatus, messages, post, setFaults } from '../../support/http/client.ts';
 import { startCluster, startRecovered } from '../../support/nodes/local.ts';
 import { range } from '../../support/range.ts';

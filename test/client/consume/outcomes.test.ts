@@ -35,7 +35,7 @@ async function loadCopy(): Promise<{
   Snooze: typeof Snooze;
   PermanentError: typeof PermanentError;
 }> {
-  const path = new URL('../../../src/lib/client/consume/handler-errors.ts', import.meta.url);
+  const path = new URL('../../../src/lib/sdk/client/consume/handler-errors.ts', import.meta.url);
   const { outputFiles } = await build({
     entryPoints: [fileURLToPath(path)],
     bundle: true,

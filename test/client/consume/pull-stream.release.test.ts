@@ -4,7 +4,7 @@ import type { Transformer } from 'node:stream/web';
 import { describe, it, type TestContext } from 'node:test';
 import type { ReplicatedLogClient } from '../../../src/client.ts';
 import { PULL_RESULT_BYTES_MAX } from '../../../src/lib/api/limits.ts';
-import { BulkStream } from '../../../src/lib/client/line-stream/bulk-stream.ts';
+import { BulkStream } from '../../../src/lib/sdk/client/line-stream/bulk-stream.ts';
 import { startProxy } from '../../support/http/http-proxy.ts';
 import { startCluster } from '../../support/nodes/local.ts';
 import { processes } from '../../support/nodes/processes.ts';

@@ -1,8 +1,8 @@
 /** What a worker reports about its acks and its log. `../workers/report-scenarios.ts` has real masters. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { PendingSettlements } from '../../../src/lib/client/consume/pending-settlements.ts';
-import { PullStream } from '../../../src/lib/client/consume/pull-stream.ts';
+import { PendingSettlements } from '../../../src/lib/sdk/client/consume/pending-settlements.ts';
+import { PullStream } from '../../../src/lib/sdk/client/consume/pull-stream.ts';
 import { waitFor } from '../../support/wait.ts';
 import { fakeNode, json } from '../support.ts';
 import { INFO, scriptedNode } from './fake-node.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { runInNewContext } from 'node:vm';
-import { copyState } from '../../../src/lib/events/entities/copy-state.ts';
+import { copyState } from '../../../src/lib/sdk/events/entities/copy-state.ts';
 import { range } from '../../support/range.ts';
 import { accept, fakeNode } from '../support.ts';
 import { charge, listOutcomes, openWallets, setUp } from './support.ts';

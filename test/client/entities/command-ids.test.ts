@@ -110,7 +110,7 @@ it('the stored tags keep their format', async (t) => {
 });
 
 it("a runtime without Node's modules computes the same tag", async () => {
-  const entryPoints = [`${ROOT}/src/lib/events/entities/command-tags.ts`];
+  const entryPoints = [`${ROOT}/src/lib/sdk/events/entities/command-tags.ts`];
   const [bundle] = buildSync({
     entryPoints,
     bundle: true,

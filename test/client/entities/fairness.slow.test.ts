@@ -1,7 +1,7 @@
 /** Commands beside other clients that keep their entities busy. */
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
-import { Streak } from '../../../src/lib/events/entities/streak.ts';
+import { Streak } from '../../../src/lib/sdk/events/entities/streak.ts';
 import { range } from '../../support/range.ts';
 import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
 import { clientOf } from '../support.ts';

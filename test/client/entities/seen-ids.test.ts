@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { ReplicatedLogClient } from '../../../src/client.ts';
-import { buildIdTag } from '../../../src/lib/events/entities/command-tags.ts';
-import { SEEN_IDS_BYTES_MAX, SeenIds } from '../../../src/lib/events/entities/seen-ids.ts';
+import { buildIdTag } from '../../../src/lib/sdk/events/entities/command-tags.ts';
+import { SEEN_IDS_BYTES_MAX, SeenIds } from '../../../src/lib/sdk/events/entities/seen-ids.ts';
 import { range } from '../../support/range.ts';
 import { change, charge, openWallets, setUp } from './support.ts';
 

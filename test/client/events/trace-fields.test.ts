@@ -1,7 +1,7 @@
 /** The exact bytes of a traced message. The master compares them under a reused idempotency key. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { setTraceFields } from '../../../src/lib/events/trace-fields.ts';
+import { setTraceFields } from '../../../src/lib/sdk/events/trace-fields.ts';
 
 const PARENT = { traceparent: 'p', tracestate: undefined };
 const NONE = { traceparent: undefined, tracestate: undefined };

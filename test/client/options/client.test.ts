@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type CallOptions, ReplicatedLogClient, type Retry } from '../../../src/client.ts';
-import type { Method } from '../../../src/lib/client/option-names.ts';
+import type { Method } from '../../../src/lib/sdk/client/option-names.ts';
 import { holdTimers, NEVER_MS } from '../../support/time.ts';
 import { waitFor } from '../../support/wait.ts';
 import { mockPauses } from '../consume/support.ts';

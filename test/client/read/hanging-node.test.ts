@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
 import type { ReplicatedLogClient } from '../../../src/client.ts';
-import { HEDGE_MS } from '../../../src/lib/client/read/hedge.ts';
+import { HEDGE_MS } from '../../../src/lib/sdk/client/read/hedge.ts';
 import { FaultyProxy } from '../../chaos/clusters/proxy.ts';
 import { startRecovered } from '../../support/nodes/local.ts';
 import { NEVER_MS } from '../../support/time.ts';

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { ReplicatedLogClient } from '../../../src/client.ts';
-import type { CancelScope } from '../../../src/lib/client/cancel-scope.ts';
-import { MasterRouter } from '../../../src/lib/client/routing/master-router.ts';
-import type { Transport } from '../../../src/lib/client/transport.ts';
+import type { CancelScope } from '../../../src/lib/sdk/client/cancel-scope.ts';
+import { MasterRouter } from '../../../src/lib/sdk/client/routing/master-router.ts';
+import type { Transport } from '../../../src/lib/sdk/client/transport.ts';
 import { mustAppend, replicate, request } from '../../support/http/client.ts';
 import { startCluster, startRecovered, startSecondary } from '../../support/nodes/local.ts';
 import { DEADLINE_MS } from '../../support/wait.ts';

@@ -5,8 +5,8 @@ import { describe, it, type TestContext } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { NoAnswerError, type ReplicatedLogClient, type TailOptions } from '../../../src/client.ts';
 import { EventLog, event } from '../../../src/events.ts';
-import { STALL_MS } from '../../../src/lib/client/stall-warning.ts';
 import { TAIL_COMMENT_MS } from '../../../src/lib/protocol/limits.ts';
+import { STALL_MS } from '../../../src/lib/sdk/client/stall-warning.ts';
 import { holdTimers } from '../../support/time.ts';
 import { waitFor } from '../../support/wait.ts';
 import {

@@ -5,11 +5,11 @@ import { createInterface } from 'node:readline';
 import { json as readJson } from 'node:stream/consumers';
 import { describe, it, type TestContext } from 'node:test';
 import { DEFERRED_LINES_BYTES_MAX } from '../../../src/lib/api/limits.ts';
-import { RouteHealth } from '../../../src/lib/client/line-stream/route-health.ts';
 import type { ConfirmEnd } from '../../../src/lib/core/concerns/read-index.ts';
 import type { Rejection } from '../../../src/lib/core/rejection.ts';
 import { readLines } from '../../../src/lib/protocol/outbound/chunks.ts';
 import { Partition } from '../../../src/lib/replication/partition.ts';
+import { RouteHealth } from '../../../src/lib/sdk/client/line-stream/route-health.ts';
 import { FORWARDED } from '../../../src/lib/wire/forwarded.ts';
 import {
   disableStreamBackoff,

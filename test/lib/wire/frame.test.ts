@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { keyGenerator } from '../../../src/lib/client/append/idempotency-key.ts';
 import { KeyIndex } from '../../../src/lib/core/keys/idempotency.ts';
 import { type EpochStart, WHOLE_LIST } from '../../../src/lib/core/log/epochs.ts';
 import { Log } from '../../../src/lib/core/log/log.ts';
 import { packMessages } from '../../../src/lib/core/log/messages.ts';
 import type { OutgoingFrame } from '../../../src/lib/core/protocol.ts';
 import { FRAME_JOINED_BYTES_MAX } from '../../../src/lib/protocol/limits.ts';
+import { keyGenerator } from '../../../src/lib/sdk/client/append/idempotency-key.ts';
 import { parseJson } from '../../../src/lib/wire/fields.ts';
 import { encodeFrame, parseFrame } from '../../../src/lib/wire/frame.ts';
 import { Dice, seeds, textOf } from '../support.ts';

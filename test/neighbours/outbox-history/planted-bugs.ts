@@ -11,10 +11,10 @@ interface Bug {
 }
 
 const OUTBOX = 'postgres.ts';
-const APPEND = 'lib/postgres/append-rows.ts';
-const LOG_CHANGE = 'lib/postgres/log-change.ts';
-const RELAY = 'lib/postgres/relay.ts';
-const STORE = 'lib/postgres/relay-store.ts';
+const APPEND = 'lib/sdk/postgres/append-rows.ts';
+const LOG_CHANGE = 'lib/sdk/postgres/log-change.ts';
+const RELAY = 'lib/sdk/postgres/relay.ts';
+const STORE = 'lib/sdk/postgres/relay-store.ts';
 
 /** These are no bugs. The first shortens the wait for a takeover, and the others rule out one on a slow machine. */
 const SHORT_LEASE: Edit = [STORE, 'LEASE_MS = 15_000', 'LEASE_MS = 2000'];

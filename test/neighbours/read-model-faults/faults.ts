@@ -1,6 +1,6 @@
 /** The columns of the table: what goes wrong, once, at the second of three events. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { extractRows } from '../../../src/lib/postgres/database.ts';
+import { extractRows } from '../../../src/lib/sdk/postgres/database.ts';
 import type { Driver } from '../../../src/postgres.ts';
 import { range } from '../../support/range.ts';
 import type { NativeCalls, Work } from '../orm-app/library.ts';

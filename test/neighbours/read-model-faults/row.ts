@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import pg from 'pg';
 import { ReplicatedLogClient } from '../../../src/client.ts';
 import { EventLog, event } from '../../../src/events.ts';
-import { extractRows } from '../../../src/lib/postgres/database.ts';
+import { extractRows } from '../../../src/lib/sdk/postgres/database.ts';
 import type * as Postgres from '../../../src/postgres.ts';
 import { DEADLINE_MS } from '../../support/wait.ts';
 import {

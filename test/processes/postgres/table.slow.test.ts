@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import pg from 'pg';
-import { nameTables } from '../../../src/lib/postgres/table.ts';
+import { nameTables } from '../../../src/lib/sdk/postgres/table.ts';
 import { Outbox, type Queryable } from '../../../src/postgres.ts';
 import { isInDepth } from '../../support/depth.ts';
 import { OutboxRig, sharePostgres } from '../../support/outbox.ts';

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import type { ReplicatedLogClient } from '../../../src/client.ts';
-import { FORMAT } from '../../../src/lib/postgres/table.ts';
+import { FORMAT } from '../../../src/lib/sdk/postgres/table.ts';
 import type { Outbox } from '../../../src/postgres.ts';
 import { FORMATS, missingHistory, RELEASES, supports } from '../../releases/history.ts';
 import { importLibraries } from '../../releases/libraries.ts';

@@ -1,12 +1,12 @@
 /** Encodes the results that `core/placement.ts` has decided, as receipts and problems. */
 
-import { newKey } from '../../client/append/idempotency-key.ts';
 import type { WaitEnd } from '../../core/concerns/write-concern.ts';
 import type { PlacementClient, PlacementRejection, StoredAppends } from '../../core/placement.ts';
 import { toHttpProblem } from '../../http/rejections.ts';
 import { onImmediate } from '../../http/server/immediate-queue.ts';
 import type { Origin } from '../../http/trace.ts';
 import { HttpProblem } from '../../protocol/problems.ts';
+import { newKey } from '../../sdk/client/append/idempotency-key.ts';
 import { tooLarge } from '../../wire/append-body.ts';
 import type { NodePort } from '../ports.ts';
 import {

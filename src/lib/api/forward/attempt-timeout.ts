@@ -1,7 +1,8 @@
 /** Limits an attempt to forward a request, or the backoff before the next one. */
-import { CancelScope } from '../../client/cancel-scope.ts';
+
 import type { MasterInfo } from '../../core/node-ports.ts';
 import { TIMER_MS_MAX } from '../../http/limits.ts';
+import { CancelScope } from '../../sdk/client/cancel-scope.ts';
 import { SHUTDOWN_FORWARD_GRACE_MS } from '../limits.ts';
 import type { NodePort } from '../ports.ts';
 

@@ -2,18 +2,19 @@
  * Sends forwarded appends through the client's `BulkSender`. Single messages that arrive at the same time with the same
  * options and headers are coalesced into one bulk request, whose results are split again.
  */
-import {
-  BulkSender,
-  FallbackError,
-  type SendListener,
-  utf8Length,
-} from '../../client/append/bulk-sender.ts';
-import { CancelScope } from '../../client/cancel-scope.ts';
+
 import { onImmediate } from '../../http/server/immediate-queue.ts';
 import type { Origin } from '../../http/trace.ts';
 import { type AppendResult, bodyForOffset } from '../../protocol/appends/append-result.ts';
 import type { BulkRequest } from '../../protocol/appends/bulk-request.ts';
 import { fetchPeer } from '../../replication/peer-fetch.ts';
+import {
+  BulkSender,
+  FallbackError,
+  type SendListener,
+  utf8Length,
+} from '../../sdk/client/append/bulk-sender.ts';
+import { CancelScope } from '../../sdk/client/cancel-scope.ts';
 import { Coalescer } from '../../wire/coalescer.ts';
 import { FORWARDED } from '../../wire/forwarded.ts';
 

@@ -4,7 +4,6 @@
  * twice.
  */
 
-import { newKey } from '../../client/append/idempotency-key.ts';
 import { joinMessages, sliceMessages } from '../../core/log/messages.ts';
 import { CONDITIONS } from '../../http/headers.ts';
 import { toHttpProblem } from '../../http/rejections.ts';
@@ -15,6 +14,7 @@ import { quote } from '../../protocol/encoding/quoted-string.ts';
 import { splitTags } from '../../protocol/tags/tags.ts';
 import { discardConnection } from '../../replication/peer-fetch.ts';
 import { isDown } from '../../replication/unreachable.ts';
+import { newKey } from '../../sdk/client/append/idempotency-key.ts';
 import {
   type BulkAppend,
   type LocalResult,

@@ -3,13 +3,14 @@
  * fails or another master is elected, until it has a response or there has been no master for too long. If this node is the
  * master by then, it serves the request itself.
  */
-import { CancelScope } from '../../client/cancel-scope.ts';
+
 import type { MasterInfo } from '../../core/node-ports.ts';
 import type { WaitPreference } from '../../http/headers.ts';
 import { toHttpProblem } from '../../http/rejections.ts';
 import type { RequestContext } from '../../http/server/request-context.ts';
 import { READ_WAIT_MS } from '../../protocol/limits.ts';
 import { HttpProblem } from '../../protocol/problems.ts';
+import { CancelScope } from '../../sdk/client/cancel-scope.ts';
 import { FORWARDED } from '../../wire/forwarded.ts';
 import { confirmLeadership, mayHaveElectedMaster } from '../leadership-check.ts';
 import type { NodePort } from '../ports.ts';

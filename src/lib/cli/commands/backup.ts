@@ -1,8 +1,8 @@
 /** `replicated-log backup`: copies the committed log of a running cluster into a directory. */
 import type { BackupOptions, BackupReport, BackupResult } from '../../backup/backup.ts';
 import { BackupRejection } from '../../backup/errors.ts';
-import { Transport } from '../../client/transport.ts';
 import { UNITS_MS } from '../../protocol/encoding/parse-time.ts';
+import { Transport } from '../../sdk/client/transport.ts';
 import { createClient, findToken, NODES, THRESHOLDS, TOKEN_NOTE } from '../cluster.ts';
 import type { Command } from '../command.ts';
 import { CommandError, EXIT, note, UsageError } from '../errors.ts';

@@ -1,14 +1,14 @@
 /** `replicated-log consume`: a worker that runs a program for each message of a consumer. */
 
 import type { ConsumeOptions, ReplicatedLogClient } from '../../../client.ts';
-import { type CommandContext, PASSES_PREFERENCES } from '../../client/consume/handler-run.ts';
-import { expiredText, failedText, skippedText } from '../../client/consume/reports.ts';
-import type { Delivery, HandlerContext } from '../../client/consume/types.ts';
 import { watchPipeReader } from '../../platform/broken-pipe.ts';
 import { DELAY_MS_MAX, NACK_DELAY_MS_MAX, RATE_MAX } from '../../protocol/consumers/limits.ts';
 import type { SettingName } from '../../protocol/consumers/settings.ts';
 import { printableJson } from '../../runtime/logging/printable.ts';
 import { supportNohup } from '../../runtime/process/signals.ts';
+import { type CommandContext, PASSES_PREFERENCES } from '../../sdk/client/consume/handler-run.ts';
+import { expiredText, failedText, skippedText } from '../../sdk/client/consume/reports.ts';
+import type { Delivery, HandlerContext } from '../../sdk/client/consume/types.ts';
 import { createClient, NODES, TOKEN_NOTE } from '../cluster.ts';
 import type { Call, Command } from '../command.ts';
 import { buildResultVariables } from '../consume/result-variables.ts';

@@ -1,6 +1,6 @@
 /** `replicated-log trim`: deletes the oldest messages on all nodes. */
 import { ProblemError, type ReplicatedLogClient, TrimmedError } from '../../../client.ts';
-import { describeHold } from '../../client/admin/trim.ts';
+import { describeHold } from '../../sdk/client/admin/trim.ts';
 import { createClient, NODES, TOKEN_NOTE } from '../cluster.ts';
 import type { Command } from '../command.ts';
 import { EXIT, note, UsageError } from '../errors.ts';

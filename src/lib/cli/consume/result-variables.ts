@@ -1,5 +1,5 @@
 /** The environment variables by which `append`, in a command of `consume`, recognizes the result of a delivery. */
-import { markResult } from '../../client/append/result-marks.ts';
+import { markResult } from '../../sdk/client/append/result-marks.ts';
 
 /** Empty values replace those of an outer worker. */
 export function buildResultVariables(preferences: string | null, nodes: readonly string[]) {

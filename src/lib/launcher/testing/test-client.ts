@@ -1,6 +1,6 @@
 /** The client of a test server. */
 import { type ClientOptions, ReplicatedLogClient, type Retry } from '../../../client.ts';
-import { emitWarning, STALL_MS } from '../../client/stall-warning.ts';
+import { emitWarning, STALL_MS } from '../../sdk/client/stall-warning.ts';
 import { REAL_CLOCK } from './real-clock.ts';
 
 /**

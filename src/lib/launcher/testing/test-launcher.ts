@@ -2,7 +2,7 @@
 import { rmSync } from 'node:fs';
 import { get, type IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
-import { type Health, readHealth } from '../../client/admin/health.ts';
+import { type Health, readHealth } from '../../sdk/client/admin/health.ts';
 import { Launcher, nameNodes } from '../launcher.ts';
 import type { ClusterNode } from '../node.ts';
 import { type ReservedPorts, reservePorts } from '../ports.ts';

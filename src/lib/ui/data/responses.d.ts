@@ -1,8 +1,8 @@
 /** Types of the responses that the web UI receives from nodes. */
 
-export type SecondaryHealth = import('../../client/admin/health.ts').SecondaryOfMaster;
-export type MasterHealth = import('../../client/admin/health.ts').MasterHealth;
-export type Member = import('../../client/admin/health.ts').Member;
+export type SecondaryHealth = import('../../sdk/client/admin/health.ts').SecondaryOfMaster;
+export type MasterHealth = import('../../sdk/client/admin/health.ts').MasterHealth;
+export type Member = import('../../sdk/client/admin/health.ts').Member;
 
 /** The fields of `GET /health` that every role reports. */
 export type CommonHealth = Omit<
@@ -47,7 +47,7 @@ export interface Receipt {
   duplicate?: boolean;
 }
 
-export type WriteConcern = import('../../client/responses.ts').WriteConcern;
+export type WriteConcern = import('../../sdk/client/responses.ts').WriteConcern;
 export type Faults = import('../../core/faults.ts').Faults & { readonly partitionMs?: number };
 
 /** The fields of an item of `GET /consumers` that the web UI shows. */

@@ -1,0 +1,578 @@
+/** The requests under `/consumers`. Changes go to the master, and are retried without limit because all are idempotent. */
+
+import { findHeader } from '../../../protocol/appends/append-result.ts';
+import type { FilterPreview } from '../../../protocol/consumers/filter-preview.ts';
+import { DEAD_MAX, IN_FLIGHT_MAX } from '../../../protocol/consumers/limits.ts';
+import { pickSettings, type SettingName } from '../../../protocol/consumers/settings.ts';
+import { newKey } from '../append/idempotency-key.ts';
+import { CancelScope } from '../cancel-scope.ts';
+import { isRetryable, ProblemError } from '../errors.ts';
+import { readFromAny } from '../read/read-failover.ts';
+import { createNonFiniteError } from '../released-programs.ts';
+import {
+  CallRetries,
+  computePollMs,
+  NO_MASTER,
+  preferWait,
+  retryAtMaster,
+} from '../routing/master-retry.ts';
+import type { NodePool } from '../routing/node-pool.ts';
+import { emitWarning } from '../stall-warning.ts';
+import { addFilter, copyFilter, matchesFilter, type TagFilter } from '../tags.ts';
+import { isUnsent, type NodeRequest, type Transport } from '../transport.ts';
+import {
+  addStatusDefaults,
+  downgrade,
+  explainOlderNode,
+  isOldMember,
+  needsDowngrade,
+  sendSettings,
+} from './older-nodes.ts';
+import {
+  type MessageStatus,
+  type PendingMessage,
+  type PendingOptions,
+  type RetryOptions,
+  splitList,
+} from './pending.ts';
+import { NO_SETTLEMENT, type PullBody, type Pulled } from './pull.ts';
+import { PullStream } from './pull-stream.ts';
+import {
+  encodePosition,
+  pinAge,
+  type ReplayOptions,
+  type ReplayPreview,
+  type ResetOptions,
+  type ResetPreview,
+} from './reset.ts';
+import { SlowMaster } from './slow-master.ts';
+import type {
+  ConsumerInfo,
+  ConsumerOptions,
+  DeadLetter,
+  DeadLetterOptions,
+  RetryDeadOptions,
+} from './types.ts';
+
+const JSON_BODY = { 'content-type': 'application/json' };
+const HEALTH = '/health';
+const REPLAY_ROUTE = { route: 'replay' } as const;
+const STATUS_ROUTE = { route: 'message-status' } as const;
+const REPLAY_FIELDS = { fields: ['replay'] } as const;
+
+/** Does not compile if the public options lack a setting. */
+type Settings = Pick<ConsumerOptions, Exclude<SettingName, 'holdRetention'>> & {
+  readonly holdRetention?: boolean | 'keep' | undefined;
+};
+
+/** Called after each failed attempt. `mayHaveApplied` is false if no node can have executed it. */
+type OnFailure = (mayHaveApplied: boolean) => void;
+
+/**
+ * Makes one attempt at the node that is assumed to be the master.
+ * @param extraMs how much longer than `timeoutMs` the response may take
+ */
+type Send<Value> = (
+  attempt: CancelScope,
+  url: string,
+  isRetry: boolean,
+  extraMs: number,
+) => Promise<Value>;
+
+/** The pull stream of one worker, to the node of its last pull. */
+export interface StreamHolder {
+  stream: PullStream | null;
+}
+
+/** The response to a consumer's PUT, with its `Log-Id`. */
+interface Joined {
+  readonly info: ConsumerInfo;
+  readonly logId: string | null;
+}
+
+interface PullOptions {
+  /** The name of a pull that takes messages. */
+  readonly pollId?: string | undefined;
+  /** Makes the first attempt a long poll. Retries do not wait. */
+  readonly waits?: boolean;
+  readonly onFailure?: OnFailure;
+  /** Without it, the pull is a plain request. */
+  readonly holder?: StreamHolder | undefined;
+  /** With `waits`: a lower `max` that applies once the pull has had to wait. */
+  readonly maxAfterWait?: number | undefined;
+  /** How much longer than `timeoutMs` the response to a plain request may take. */
+  readonly extraMs?: number;
+  /** Called before the pull is sent again with ordinary nacks, because of an older node. */
+  readonly onDowngrade?: () => void;
+}
+
+// biome-ignore lint/suspicious/noExplicitAny: unvalidated JSON
+type Json = any;
+
+export class ConsumerRequests {
+  readonly #transport: Transport;
+  readonly #nodes: NodePool;
+  readonly #slowMaster: SlowMaster;
+
+  constructor(transport: Transport, nodes: NodePool) {
+    this.#transport = transport;
+    this.#nodes = nodes;
+    this.#slowMaster = new SlowMaster(transport.timeoutMs);
+  }
+
+  get timeoutMs(): number {
+    return this.#transport.timeoutMs;
+  }
+
+  create(scope: CancelScope, call: string, name: string, options: Settings) {
+    return this.#put(scope, call, name, options).then(({ info }) => info);
+  }
+
+  #put(scope: CancelScope, call: string, name: string, options: Settings): Promise<Joined> {
+    const settings = copySettings(options);
+    for (const [setting, value] of Object.entries(settings)) {
+      // JSON would turn NaN or Infinity into null, which selects the default.
+      if (typeof value === 'number' && !Number.isFinite(value))
+        throw createNonFiniteError(setting, value);
+    }
+    const path = consumerPath(name);
+    return sendSettings(settings, (body) =>
+      this.#sendToMaster(scope, call, withBody('PUT', path, body), readJoined),
+    );
+  }
+
+  /** As `create`, but an existing consumer keeps its `holdRetention` if the options omit it. */
+  async join(scope: CancelScope, name: string, options: ConsumerOptions): Promise<Joined> {
+    const settings = copySettings(options);
+    const create = (holdRetention: boolean | 'keep') =>
+      this.#put(scope, 'consume', name, { ...settings, holdRetention });
+    const wanted = options.holdRetention ?? 'keep';
+    try {
+      return await create(wanted);
+    } catch (error) {
+      // Nodes of older versions reject 'keep'. Any other cause of a 400 recurs below.
+      if (!(wanted === 'keep' && error instanceof ProblemError && error.status === 400))
+        throw error;
+    }
+    const existing = await this.describeAtMaster(scope, name).catch((error) => {
+      if (!isMissing(error)) throw error;
+    });
+    return create(existing?.holdRetention ?? false);
+  }
+
+  /** Every pull tries its snoozes and permanent nacks first, so they work as soon as the cluster is upgraded. */
+  async pull(
+    scope: CancelScope,
+    call: string,
+    name: string,
+    body: PullBody,
+    options: PullOptions = {},
+  ): Promise<Pulled> {
+    const send = (fields: object) => {
+      const request = withBody('POST', `${consumerPath(name)}/pull`, fields);
+      const { holder, pollId } = options;
+      const attempt: Send<Pulled> = (attemptScope, url, isRetry, extraMs) =>
+        this.#pullAt(attemptScope, url, request, body.max, {
+          ...(isRetry ? { holder, pollId } : options),
+          extraMs,
+        });
+      return this.#retryAtMaster(scope, call, attempt, options.onFailure);
+    };
+    try {
+      return await send(body);
+    } catch (error) {
+      if (!needsDowngrade(body, error)) throw error;
+    }
+    options.onDowngrade?.();
+    return send(downgrade(body));
+  }
+
+  /** Makes one attempt at one node. */
+  async #pullAt(
+    scope: CancelScope,
+    url: string,
+    request: NodeRequest,
+    max: number,
+    { holder, pollId, waits = false, maxAfterWait, extraMs = 0 }: PullOptions,
+  ): Promise<Pulled> {
+    const transport = this.#transport;
+    if (holder !== undefined && holder.stream?.url !== url) {
+      holder.stream?.close();
+      holder.stream = new PullStream(transport, url, request.path);
+    }
+    const stream = holder?.stream;
+    const linePoll = { poll: pollId, maxAfterWait: waits ? (maxAfterWait ?? max) : undefined };
+    const line = await stream?.send(scope, request.body as string, linePoll);
+    if (line) return readPulled(line.body, findHeader(line, 'log-id'));
+    const lost = stream?.lostPoll;
+    // A pull that repeats a lost one is a retry. An older master would ignore `maxAfterWait`.
+    const mayWait = lost === undefined && (maxAfterWait === undefined || stream?.knowsMaxAfterWait);
+    const waitMs = waits && mayWait ? computePollMs(transport, false) : 0;
+    const lowerMax = maxAfterWait === undefined ? '' : `, max-after-wait=${maxAfterWait}`;
+    const poll = waitMs > 0 && `${preferWait(waitMs).prefer}, poll=${pollId}${lowerMax}`;
+    const prefer = lost === undefined ? poll : `lost-poll=${lost}`;
+    const headers = { ...request.headers, ...(prefer && { prefer }) };
+    const sentAt = performance.now();
+    const read = (body: Json, response: Response) => {
+      stream?.noteResponse(response.headers, sentAt, lost);
+      return readPulled(body, response.headers.get('log-id'));
+    };
+    return transport.requestJson(scope, url, { ...request, headers }, read, waitMs + extraMs);
+  }
+
+  /** Makes the long poll `pollId` return, if it is waiting. Older masters do not apply that. */
+  endPoll(
+    scope: CancelScope,
+    name: string,
+    pollId: string,
+  ): Promise<Pulled & { isApplied: boolean }> {
+    const pull = withBody('POST', `${consumerPath(name)}/pull`, { ...NO_SETTLEMENT, max: 0 });
+    const request = { ...pull, headers: { ...pull.headers, prefer: `end-poll=${pollId}` } };
+    return this.#sendToMaster(scope, 'consume', request, (body, { headers }) => ({
+      ...readPulled(body, headers.get('log-id')),
+      isApplied: /\bend-poll\b/.test(headers.get('preference-applied') ?? ''),
+    }));
+  }
+
+  async retry(
+    scope: CancelScope,
+    call: string,
+    name: string,
+    options: RetryOptions,
+  ): Promise<number> {
+    const path = `${consumerPath(name)}/retry`;
+    // Older nodes reject the field even if it is false.
+    const delayed = options.delayed || undefined;
+    const { tags: given = null } = options;
+    const tags = given === null ? undefined : copyFilter(given);
+    const lists = Array.isArray(options.seqs) ? splitList(options.seqs, DEAD_MAX) : [options.seqs];
+    const subject = delayed ? 'retrying delayed messages' : 'retrying by tags';
+    let retried = 0;
+    for (const seqs of lists) {
+      const request = withBody('POST', path, { seqs, tags, delayed });
+      retried += await this.#sendToMaster(scope, call, request, readRetried).catch((error) =>
+        explainOlderNode(subject, tags || delayed ? REPLAY_FIELDS : {}, error),
+      );
+    }
+    return retried;
+  }
+
+  /** At an older node, retries the seqs that `dead` finds for the filter. */
+  async retryDead(
+    scope: CancelScope,
+    name: string,
+    { seqs, tags }: RetryDeadOptions,
+  ): Promise<number> {
+    const retry = (options: RetryOptions) => this.retry(scope, 'retryDeadLetters', name, options);
+    try {
+      return await retry({ seqs, tags });
+    } catch (error) {
+      if (!tags || !isOldMember(error)) throw error;
+      const matches = new Set((await this.dead(scope, name, { tags })).map(({ seq }) => seq));
+      return retry({ seqs: seqs?.filter((seq) => matches.has(seq)) ?? [...matches] });
+    }
+  }
+
+  async discard(scope: CancelScope, call: string, name: string, ids: readonly string[]) {
+    let kept = 0;
+    for (const ack of splitList(ids, IN_FLIGHT_MAX))
+      kept += (await this.pull(scope, call, name, { ack, max: 0 })).superseded?.length ?? 0;
+    if (kept > 0)
+      emitWarning(
+        `${call}() has not discarded ${kept} of the messages, because they were listed before a replay or a reset; list them again`,
+      );
+  }
+
+  setFilter(scope: CancelScope, name: string, filter: TagFilter | null | undefined) {
+    const call = 'setConsumerFilter';
+    if (filter === undefined)
+      throw new TypeError(
+        `${call}() needs a filter, such as { tags: ['paid'] }, or null for all messages`,
+      );
+    const tags = filter === null ? null : copyFilter(filter);
+    const request = withBody('PUT', `${consumerPath(name)}/filter`, { tags });
+    return this.#sendToMaster(scope, call, request, readInfo).catch((error) =>
+      explainOlderNode(`${call}()`, REPLAY_ROUTE, error),
+    );
+  }
+
+  previewFilter(scope: CancelScope, name: string, tags: TagFilter | null): Promise<FilterPreview> {
+    const path = `${consumerPath(name)}/filter-preview?${encodeQuery({}, tags ?? undefined)}`;
+    const read = (body: Json) =>
+      required([body?.before, body?.after, body?.dropped].every(Number.isInteger), body);
+    return this.#read(scope, path, read).catch((error) => {
+      if (!(error instanceof ProblemError && error.problem === 'not-found')) throw error;
+      const detail =
+        'the node runs a version that cannot preview a filter: upgrade all nodes first';
+      throw new ProblemError(409, 'old-member', detail, error.fields);
+    });
+  }
+
+  setPaused(scope: CancelScope, name: string, action: 'pause' | 'resume'): Promise<ConsumerInfo> {
+    const call = `${action}Consumer`;
+    const request = withBody('POST', `${consumerPath(name)}/${action}`, {});
+    return this.#sendToMaster(scope, call, request, readInfo).catch((error) =>
+      explainOlderNode(`${call}()`, { route: 'delays' }, error),
+    );
+  }
+
+  reset(scope: CancelScope, name: string, options: ResetOptions): Promise<ConsumerInfo> {
+    const call = 'resetConsumer';
+    const body = { ...encodePosition(call, options), newKeys: options.newKeys ?? undefined };
+    return this.#move(scope, call, `${consumerPath(name)}/reset`, body).catch((error) =>
+      explainOlderNode(`${call}()`, { route: 'delays' }, error),
+    );
+  }
+
+  previewReset(scope: CancelScope, name: string, options: ResetOptions): Promise<ResetPreview> {
+    const call = 'previewConsumerReset';
+    const position = encodePosition(call, options);
+    const path = `${consumerPath(name)}/reset-preview`;
+    return this.#preview(scope, path, position, readPreview).catch((error) =>
+      explainOlderNode(`${call}()`, { route: 'delays' }, error),
+    );
+  }
+
+  replay(scope: CancelScope, name: string, options: ReplayOptions): Promise<ConsumerInfo> {
+    const call = 'replayConsumer';
+    const { key, newKeys } = options;
+    const body = { ...encodePosition(call, options), key, newKeys: newKeys ?? undefined };
+    return this.#move(scope, call, `${consumerPath(name)}/replay`, body).catch((error) =>
+      explainOlderNode(`${call}()`, REPLAY_ROUTE, error),
+    );
+  }
+
+  previewReplay(scope: CancelScope, name: string, options: ReplayOptions): Promise<ReplayPreview> {
+    const call = 'previewConsumerReplay';
+    const query = { ...encodePosition(call, options), key: options.key };
+    const read = (body: Json) =>
+      required([body?.from, body?.replayed].every(Number.isInteger), body);
+    return this.#preview(scope, `${consumerPath(name)}/replay-preview`, query, read).catch(
+      (error) => explainOlderNode(`${call}()`, REPLAY_ROUTE, error),
+    );
+  }
+
+  /** Sends a reset or a replay. */
+  async #move(scope: CancelScope, call: string, path: string, fields: object) {
+    const fetchHealth = () => this.#sendToMaster(scope, call, { path: HEALTH }, readResponse);
+    const request = withKey(path, await pinAge(fields, fetchHealth));
+    return this.#sendToMaster(scope, call, request, readInfo);
+  }
+
+  async #preview<Value>(
+    scope: CancelScope,
+    path: string,
+    fields: object,
+    read: (body: Json) => Value,
+  ) {
+    const query = await pinAge(fields, () => this.#read(scope, HEALTH, readResponse));
+    return this.#read(scope, `${path}?${encodeQuery(query)}`, read);
+  }
+
+  async delete(scope: CancelScope, name: string): Promise<void> {
+    let mayBeDeleted = false;
+    const onFailure = (mayHaveApplied: boolean) => {
+      mayBeDeleted ||= mayHaveApplied;
+    };
+    const request = { method: 'DELETE', path: consumerPath(name) } as const;
+    const read = (body: Json) => required(body?.deleted === true, body);
+    try {
+      await this.#sendToMaster(scope, 'deleteConsumer', request, read, onFailure);
+    } catch (error) {
+      if (!(isMissing(error) && mayBeDeleted)) throw error;
+    }
+  }
+
+  list(scope: CancelScope): Promise<ConsumerInfo[]> {
+    return this.#read(scope, '/consumers', (body) =>
+      required(Array.isArray(body?.consumers), body?.consumers).map(readInfo),
+    );
+  }
+
+  describe(scope: CancelScope, name: string): Promise<ConsumerInfo> {
+    return this.#read(scope, consumerPath(name), readInfo);
+  }
+
+  /** As `describe`, but only from the master, and retried without limit. */
+  describeAtMaster(scope: CancelScope, name: string): Promise<ConsumerInfo> {
+    return this.#sendToMaster(scope, 'consume', { path: consumerPath(name) }, readInfo);
+  }
+
+  /** Older nodes reject `tags`, which released programs may pass. The client then applies the filter. */
+  async dead(scope: CancelScope, name: string, options: DeadLetterOptions): Promise<DeadLetter[]> {
+    const { from, limit, tags = null } = options;
+    const filter = tags === null ? undefined : copyFilter(tags);
+    const path = `${consumerPath(name)}/dead?${encodeQuery({ from, limit }, filter)}`;
+    try {
+      return await this.#read<DeadLetter[]>(scope, path, readMessages).catch((error) =>
+        explainOlderNode('listing dead letters by tags', filter ? REPLAY_FIELDS : {}, error),
+      );
+    } catch (error) {
+      if (filter === undefined || !isOldMember(error)) throw error;
+      const letters = await this.dead(scope, name, { from });
+      return letters.filter((letter) => matchesFilter(filter, letter.tags)).slice(0, limit);
+    }
+  }
+
+  pending(scope: CancelScope, name: string, { state, tags, key, from, limit }: PendingOptions) {
+    const query = encodeQuery({ state, key, from, limit }, tags ?? undefined);
+    const path = `${consumerPath(name)}/pending?${query}`;
+    return this.#read<PendingMessage[]>(scope, path, readMessages).catch((error) =>
+      explainOlderNode('pendingMessages()', REPLAY_ROUTE, error),
+    );
+  }
+
+  messageStatus(scope: CancelScope, name: string, seq: number): Promise<MessageStatus> {
+    if (!/^[1-9]\d*$/.test(String(seq)))
+      throw new TypeError(
+        `messageStatus() needs a seq, which is a positive integer; got '${String(seq)}'`,
+      );
+    return this.#read(scope, `${consumerPath(name)}/messages/${seq}`, readStatus).catch((error) =>
+      explainOlderNode('messageStatus()', STATUS_ROUTE, error),
+    );
+  }
+
+  /** Reads from the master, whose state is the newest, or from any other node if that fails. */
+  async #read<Value>(
+    scope: CancelScope,
+    path: string,
+    read: (body: Json, response: Response) => Value,
+  ) {
+    const send = (scope: CancelScope, url: string) =>
+      this.#transport.requestJson(scope, url, { path }, read);
+    let route = NO_MASTER;
+    try {
+      route = await this.#nodes.masterWithin(scope);
+      return await send(scope, route.url);
+    } catch (error) {
+      if (!isRetryable(error) || this.#nodes.urls.length === 1) throw error;
+      this.#nodes.forgetMaster(route.url);
+      return readFromAny(this.#nodes, scope, (attempt) =>
+        send(attempt.scope, attempt.url).catch((failure) => {
+          // The secondary of a fixed master cannot serve every read. The master's failure is then the cause.
+          throw failure instanceof ProblemError && failure.status === 405 ? error : failure;
+        }),
+      );
+    }
+  }
+
+  #sendToMaster<Value>(
+    scope: CancelScope,
+    call: string,
+    request: NodeRequest,
+    read: (body: Json, response: Response) => Value,
+    onFailure?: OnFailure,
+  ): Promise<Value> {
+    const send: Send<Value> = (attempt, url, _isRetry, extraMs) =>
+      this.#transport.requestJson(attempt, url, request, read, extraMs);
+    return this.#retryAtMaster(scope, call, send, onFailure);
+  }
+
+  async #retryAtMaster<Value>(
+    outer: CancelScope,
+    call: string,
+    attempt: Send<Value>,
+    onFailure: OnFailure | undefined,
+  ): Promise<Value> {
+    const transport = this.#transport;
+    const scope = new CancelScope([outer]);
+    // Created only at the first failure, so that a long poll is not reported as a stall.
+    let retry: CallRetries | undefined;
+    const send = (attemptScope: CancelScope, url: string) =>
+      this.#slowMaster.run(url, (extraMs) =>
+        attempt(attemptScope, url, retry !== undefined, extraMs),
+      );
+    try {
+      const value = await retryAtMaster(this.#nodes, scope, send, (route, error) => {
+        onFailure?.(route !== NO_MASTER && isRetryable(error) && !isUnsent(error));
+        retry ??= new CallRetries(transport, this.#nodes, scope, call);
+        return retry.failed(scope, route, error);
+      });
+      retry?.succeeded({ status: 'acknowledged' }, 0);
+      return value;
+    } finally {
+      scope.close();
+    }
+  }
+}
+
+/**
+ * The nodes validate names. Only an empty name, `.` and `..` are rejected here, because they would
+ * change the path.
+ */
+function consumerPath(name: string): string {
+  if (typeof name === 'string' && !/^\.{0,2}$/.test(name))
+    return `/consumers/${encodeURIComponent(name)}`;
+  throw new TypeError(`a consumer needs a name, such as 'mailer'; got '${String(name)}'`);
+}
+
+function copySettings(options: Settings): Settings {
+  const tags = options.tags === undefined ? undefined : copyFilter(options.tags);
+  return { ...pickSettings(options, () => true), tags };
+}
+
+function isMissing(error: unknown): boolean {
+  return error instanceof ProblemError && error.problem === 'no-such-consumer';
+}
+
+function withBody(method: 'PUT' | 'POST', path: string, body: object): NodeRequest {
+  return { method, path, headers: JSON_BODY, body: JSON.stringify(body) };
+}
+
+/** All attempts of this request have the same idempotency key and body, so it takes effect once. */
+function withKey(path: string, body: object): NodeRequest {
+  const headers = { ...JSON_BODY, 'idempotency-key': `"${newKey()}"` };
+  return { ...withBody('POST', path, body), headers };
+}
+
+function encodeQuery(parameters: object, filter?: TagFilter): URLSearchParams {
+  const query = new URLSearchParams(
+    Object.entries(parameters).filter(([, value]) => value !== undefined),
+  );
+  addFilter(query, filter);
+  return query;
+}
+
+function required(isValid: boolean, value: Json): Json {
+  if (isValid) return value;
+  throw new TypeError('the response is not from the consumer API of a node');
+}
+
+/** Does not compile if the public status lacks a setting. */
+function readInfo(body: Json): ConsumerInfo & Pick<ConsumerInfo, SettingName> {
+  return addStatusDefaults(required(body?.ackTimeoutMs > 0 && body.maxInFlight > 0, body));
+}
+
+function readJoined(body: Json, { headers }: Response): Joined {
+  return { info: readInfo(body), logId: headers.get('log-id') };
+}
+
+function readResponse(_: Json, response: Response): Response {
+  return response;
+}
+
+function readPreview(body: Json): ResetPreview {
+  return required([body?.from, body?.replayed, body?.dropped].every(Number.isInteger), body);
+}
+
+function readRetried(body: Json): number {
+  return required(Number.isInteger(body?.retried), body?.retried);
+}
+
+function readMessages(body: Json): Json {
+  return required(Array.isArray(body?.messages), body?.messages);
+}
+
+function readStatus(body: Json): MessageStatus {
+  return required(Number.isInteger(body?.seq) && typeof body.state === 'string', body);
+}
+
+function readPulled(body: Json, logId: string | null): Pulled {
+  const { messages, expired, superseded = [] } = body ?? {};
+  const hasLists = [messages, expired, superseded].every(Array.isArray);
+  return { ...required(hasLists && messages.every(isDelivery), body), logId };
+}
+
+function isDelivery(item: Json): boolean {
+  return typeof item?.id === 'string' && typeof item.message === 'string';
+}

@@ -1,0 +1,332 @@
+/**
+ * The HTTP transport: sends one request to one node, with authentication and a timeout. A partial
+ * response counts as no response.
+ */
+
+import { withoutQuotes } from '../../protocol/encoding/quoted-string.ts';
+import { backoffMs } from '../../protocol/outbound/backoff.ts';
+import { sendWithToken } from '../../protocol/outbound/bearer-token.ts';
+import { readChunks } from '../../protocol/outbound/chunks.ts';
+import { oneShotBody } from '../../protocol/outbound/one-shot-body.ts';
+import { describeTlsError } from '../../protocol/outbound/tls-errors.ts';
+import { Backoff, type RetryOptions } from './backoff.ts';
+import { CancelScope } from './cancel-scope.ts';
+import {
+  buildProblemError,
+  DeadlineError,
+  NoAnswerError,
+  OtherLogError,
+  ProblemError,
+} from './errors.ts';
+import { StallWarning } from './stall-warning.ts';
+import { fetchInScope, isRenderEnd } from './static-render.ts';
+
+/** How much of an error body is read; a proxy may send a whole HTML page. */
+const ERROR_BODY_BYTES_MAX = 64 * 1024;
+
+/** Rejections that describe the node's log, so they are valid only if it is the expected log. */
+const LOG_SPECIFIC_PROBLEMS = ['not-found', 'trimmed', 'not-caught-up'];
+
+/** A request to any node. */
+export interface NodeRequest {
+  readonly method?: 'GET' | 'HEAD' | 'POST' | 'PUT' | 'DELETE';
+  /** Includes the query string. */
+  readonly path: string;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: string;
+  /**
+   * Called by `requestJson` when the headers of a successful response have arrived, before the body
+   * is read.
+   */
+  readonly onHeaders?: () => void;
+  /** The log id that the response must have; null for any. */
+  readonly logId?: string | null;
+}
+
+/** A successful response whose body has not been read yet. The caller must close its scope. */
+export interface OpenResponse {
+  readonly response: Response;
+  readonly scope: CancelScope;
+}
+
+interface TransportOptions extends RetryOptions {
+  readonly token: string | undefined;
+  readonly timeoutMs: number;
+  readonly hasExplicitTimeout?: boolean;
+  readonly tailCheckMs: number;
+}
+
+export class Transport {
+  /** How long a node may send nothing, beyond the wait that the request asks for, in ms. */
+  readonly timeoutMs: number;
+  /** How long a tail may be idle before it checks another node's position, in ms. */
+  readonly tailCheckMs: number;
+  readonly #options: TransportOptions;
+  readonly #headers: Readonly<Record<string, string>>;
+
+  /** @throws TypeError if the token is invalid */
+  constructor(options: TransportOptions) {
+    this.#options = options;
+    this.timeoutMs = options.timeoutMs;
+    this.tailCheckMs = options.tailCheckMs;
+    this.#headers = authorization(options.token);
+  }
+
+  /** The headers of every request. */
+  get headers(): Readonly<Record<string, string>> {
+    return this.#headers;
+  }
+
+  /** The backoff after this many attempts, with jitter, in ms. */
+  backoffMs(attempts: number): number {
+    const { backoffBaseMs, backoffMaxMs } = this.#options;
+    return backoffMs(attempts, backoffBaseMs, backoffMaxMs, Math.random());
+  }
+
+  /** Whether the program has chosen `timeoutMs`, and so how long it waits for a slow node. */
+  get hasExplicitTimeout(): boolean {
+    return this.#options.hasExplicitTimeout === true;
+  }
+
+  get hasOnRetry(): boolean {
+    return this.#options.onRetry !== undefined;
+  }
+
+  /**
+   * Sends a request, and resolves when the response headers have arrived.
+   * @param waitMs how long the request allows the node to wait before it responds
+   * @throws ProblemError for a non-2xx status; NoAnswerError if there is no response; OtherLogError
+   *   if the node has a different log
+   */
+  open(outer: CancelScope, url: string, request: NodeRequest, waitMs = 0): Promise<OpenResponse> {
+    return this.#openOnce(outer, url, request, waitMs).catch((error: unknown) => {
+      // A request that gets a 408 has had no effect, so even a call without retries may resend it.
+      if (!(error instanceof ProblemError && error.problem === 'request-timeout')) throw error;
+      return this.#openOnce(outer, url, request, waitMs);
+    });
+  }
+
+  async #openOnce(
+    outer: CancelScope,
+    url: string,
+    request: NodeRequest,
+    waitMs: number,
+  ): Promise<OpenResponse> {
+    const scope = new CancelScope([outer]);
+    scope.expireIn(waitMs + this.timeoutMs);
+    const { method = 'GET', path, body, logId = null } = request;
+    const headers = { ...this.#headers, ...request.headers };
+    try {
+      const send = method === 'GET' || method === 'HEAD' ? fetchUncached : fetchInScope;
+      const response = await scope.within(
+        sendRequest(url + path, { method, headers, body, signal: scope.signal }, (to, init) =>
+          send(to, init, scope),
+        ),
+      );
+      const rejection = response.ok ? null : await readRejection(response, scope);
+      if (rejection === null || LOG_SPECIFIC_PROBLEMS.includes(rejection.problem))
+        requireLog(response, logId);
+      if (rejection !== null) throw rejection;
+      scope.clearDeadline();
+      return { response, scope };
+    } catch (error) {
+      scope.close();
+      throw toClientError(url, error);
+    }
+  }
+
+  /**
+   * Sends a request and parses the whole response as JSON. `read` validates the body, and throws if
+   * it is invalid.
+   * @throws ProblemError for a non-2xx status; NoAnswerError if the response is missing or invalid
+   */
+  async requestJson<Value>(
+    outer: CancelScope,
+    url: string,
+    request: NodeRequest,
+    // biome-ignore lint/suspicious/noExplicitAny: unvalidated JSON
+    read: (body: any, response: Response) => Value,
+    waitMs = 0,
+  ): Promise<Value> {
+    const { response, scope } = await this.open(outer, url, request, waitMs);
+    try {
+      request.onHeaders?.();
+      scope.expireIn(this.timeoutMs);
+      const text = await readText(response, scope, this.timeoutMs);
+      scope.done();
+      return read(JSON.parse(text), response);
+    } catch (error) {
+      scope.close();
+      throw toClientError(url, error);
+    }
+  }
+
+  /**
+   * Creates the backoff state of one call.
+   * @param call the name of the client method, which retries until `scope` ends; null if the call
+   *   has a time limit
+   * @param since when the call began; default now
+   */
+  retries(
+    nodes: readonly string[],
+    scope: CancelScope,
+    call: string | null,
+    since?: number,
+  ): Backoff {
+    const skipsWarning = call === null || this.hasOnRetry;
+    return new Backoff(
+      nodes,
+      this.#options,
+      skipsWarning ? null : new StallWarning(call, nodes, scope, since),
+      since,
+    );
+  }
+
+  /** Warns if appends stall before `scope` ends. Null if the program has an `onRetry`. */
+  stallWarning(nodes: readonly string[], scope: CancelScope, since?: number): StallWarning | null {
+    return this.hasOnRetry ? null : new StallWarning('append', nodes, scope, since);
+  }
+}
+
+interface RawRequest {
+  readonly method: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: string | ReadableStream<Uint8Array> | undefined;
+  readonly signal: AbortSignal;
+}
+
+/** Sends a request that `fetch` neither redirects nor resends. It has no timeout, and resolves with any status. */
+export function sendRequest(
+  url: string,
+  { method, headers: allHeaders, body, signal }: RawRequest,
+  fetch: (url: string, init: RequestInit) => Promise<Response> = fetchInScope,
+): Promise<Response> {
+  const send = (headers: RawRequest['headers']) =>
+    fetch(url, { method, headers, redirect: 'error', signal, ...oneShotBody(body) });
+  return sendWithToken(url, allHeaders, send, typeof body === 'object');
+}
+
+/**
+ * Sends a read with `cache: 'no-store'`. Without it, the `fetch` of Next.js 14 repeats the first response, whatever its
+ * `Cache-Control`. Some runtimes reject the field, such as older Cloudflare Workers, and get the request without it.
+ */
+async function fetchUncached(
+  url: string,
+  init: RequestInit,
+  scope: CancelScope,
+): Promise<Response> {
+  const uncached = { ...init, cache: 'no-store' } as const;
+  try {
+    return await fetchInScope(url, uncached, scope);
+  } catch (error) {
+    if (isRenderEnd(error) || !/\bcache\b/i.test(String(error).replaceAll(url, ''))) throw error;
+    return fetchInScope(url, init, scope);
+  }
+}
+
+/** Reads the response body. Fails if no chunk arrives for `idleTimeoutMs`. */
+async function readText(
+  response: Response,
+  scope: CancelScope,
+  idleTimeoutMs: number,
+): Promise<string> {
+  const decoder = new TextDecoder();
+  let text = '';
+  // Decoding is one chunk behind: most responses have only one, and a streaming decoder is slow to set up.
+  let last: Uint8Array | undefined;
+  for await (const chunk of readChunks(response, scope.signal)) {
+    if (last !== undefined) text += decoder.decode(last, { stream: true });
+    last = chunk;
+    scope.expireIn(idleTimeoutMs);
+  }
+  return text + decoder.decode(last);
+}
+
+/**
+ * The `Authorization` header for an optional token. Strips the newline and quotes that a token from
+ * a file may have.
+ * @throws TypeError if the token is invalid
+ */
+export function authorization(rawToken: string | undefined): Readonly<Record<string, string>> {
+  const token = withoutQuotes((rawToken ?? '').trim());
+  if (token === '') return {};
+  if (!/^[\x21-\x7e]+$/.test(token)) {
+    throw new TypeError('a token must be printable ASCII without spaces');
+  }
+  return { authorization: `Bearer ${token}` };
+}
+
+/**
+ * The log id of a response. Null if the node has no log yet, or omits the header, as older versions
+ * do for a single entry.
+ */
+export function parseLogId(headers: Headers): string | null {
+  return headers.get('log-id');
+}
+
+/**
+ * Throws an OtherLogError if the response is from a different log.
+ * @param expectedLogId null for any
+ */
+function requireLog({ url, headers }: Response, expectedLogId: string | null): void {
+  const logId = parseLogId(headers);
+  if (expectedLogId !== null && logId !== null && logId !== expectedLogId)
+    throw new OtherLogError(url, logId, expectedLogId);
+}
+
+async function readRejection(response: Response, scope: CancelScope): Promise<ProblemError> {
+  return buildProblemError(response.status, response.headers, await errorText(response, scope));
+}
+
+/** The body of an error response, or the beginning of a long one. */
+export async function errorText(response: Response, scope: CancelScope): Promise<string> {
+  const decoder = new TextDecoder();
+  let text = '';
+  let bytes = 0;
+  for await (const chunk of readChunks(response, scope.signal)) {
+    text += decoder.decode(chunk, { stream: true });
+    bytes += chunk.length;
+    if (bytes > ERROR_BODY_BYTES_MAX) break;
+  }
+  return text + decoder.decode();
+}
+
+/** Returns a node's rejection unchanged, and wraps any other failure in a NoAnswerError. */
+export function toClientError(url: string, error: unknown): ProblemError | NoAnswerError {
+  if (error instanceof ProblemError || error instanceof OtherLogError) return error;
+  if (error instanceof NoAnswerError && error.silent.includes(url)) return error;
+  const { message, cause } = error as FetchError;
+  const detail = cause?.code === undefined ? message : `${message}: ${cause.code}`;
+  const reason = describeTlsError(error) ?? detail;
+  return new NoAnswerError(`no response from ${url}: ${reason}`, { cause: error, silent: [url] });
+}
+
+/** Whether the deadline of a scope has caused this error. */
+export function isTimeout(error: unknown): boolean {
+  if (!(error instanceof NoAnswerError)) return false;
+  return error instanceof DeadlineError || isTimeout(error.cause);
+}
+
+/** An error thrown by `fetch`. Node puts the code on its cause, and Bun on the error itself. */
+type FetchError = Error & { readonly code?: string; readonly cause?: { readonly code?: string } };
+
+/** Errors that occur before a connection is established. */
+const CONNECT_ERROR_CODES = [
+  'ECONNREFUSED',
+  'ConnectionRefused', // Bun
+  'ENOTFOUND',
+  'EAI_AGAIN',
+  'EHOSTUNREACH',
+  'ENETUNREACH',
+  'UND_ERR_CONNECT_TIMEOUT',
+];
+
+/** Whether the error proves that no node has received the request. */
+export function isUnsent(error: unknown): boolean {
+  if (!(error instanceof NoAnswerError) || !(error.cause instanceof Error)) return false;
+  const { code, cause } = error.cause as FetchError;
+  return (
+    CONNECT_ERROR_CODES.includes(cause?.code ?? code ?? '') ||
+    describeTlsError(error.cause) !== null
+  );
+}

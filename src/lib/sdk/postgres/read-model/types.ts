@@ -1,0 +1,47 @@
+/** The public types of read models. */
+import type { Entry, TagFilter } from '../../../../client.ts';
+import type { InvalidEventError } from '../../../../events.ts';
+import type { Driver } from '../database.ts';
+
+export interface ReadModelOptions {
+  /** Names the checkpoint, in up to 255 characters. A new name starts from the first event. */
+  readonly name: string;
+  /** The filter for its events. Another filter needs a new name. */
+  readonly tags: TagFilter;
+  /** The table of the checkpoints: `name` or `schema.name`, without SQL quotes. Default `read_models`. */
+  readonly table?: string | undefined;
+  /** The seq at which a new name starts, for a trimmed log; default 1. */
+  readonly from?: number | undefined;
+}
+
+/** The options of `project` and `follow`. */
+export interface FollowOptions {
+  /** Stops the follower, which awaits its running transaction and resolves. */
+  readonly signal?: AbortSignal | undefined;
+  /** The events in one transaction; default 100. A transaction exceeds it to complete an atomic append. */
+  readonly max?: number | undefined;
+  /** How long the handler may take for one event; default 15,000. In `follow`, that is a step of its `for…of` loop. */
+  readonly handlerTimeoutMs?: number | undefined;
+  /** Called for each failure, before the retry. By default the follower emits a warning. */
+  readonly onError?: ((error: Error) => unknown) | undefined;
+  /** Returning skips an invalid or unknown event for good. By default, the follower waits for code that accepts it. */
+  readonly onInvalid?: ((error: InvalidEventError, entry: Entry) => unknown) | undefined;
+}
+
+/**
+ * The `tx` of `project`. It has the type of a `PoolClient`, which Drizzle requires, but only `query`,
+ * `escapeIdentifier`, `escapeLiteral`, and a `release` that does nothing.
+ */
+// biome-ignore lint/suspicious/noTsIgnore: the import fails only in some projects
+/** @ts-ignore Without `@types/pg`, this is `any`. */
+export type ProjectTransaction = import('pg').PoolClient;
+
+/** Advances the checkpoint in the transaction `tx`, and returns the entries to apply; none if another copy was faster. */
+export type Take<Item> = (tx: Driver) => Promise<Item[]>;
+
+export interface ReadModelStatus {
+  /** The oldest event that is not applied; null if there is none. */
+  readonly nextSeq: number | null;
+  /** The age of that event; 0 if there is none. */
+  readonly lagMs: number;
+}
