@@ -13,7 +13,7 @@ WORKDIR /app
 RUN install -d -o 1000 /compile-cache
 USER 1000:1000
 RUN set -eu; export NODE_COMPILE_CACHE=/compile-cache NODE_COMPILE_CACHE_PORTABLE=1; \
-    node --import ./src/lib/runtime/start.ts --import ./src/lib/streams/gateway.ts deploy/image/entrypoint.ts --version; \
+    node --import ./src/lib/server/runtime/start.ts --import ./src/lib/streams/gateway.ts deploy/image/entrypoint.ts --version; \
     chmod -R a+rX /compile-cache
 
 FROM scratch

@@ -260,41 +260,41 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
   },
   'docs/reference/consumers.md#order-keys-take-turns': {
     'The first message of another order key starts within about 3 × (K + H) deliveries':
-      'test/lib/consumers/turns.test.ts: starts within 3 × (keys + handlers) starts, in every situation',
+      'test/lib/server/consumers/turns.test.ts: starts within 3 × (keys + handlers) starts, in every situation',
     'The bound of turns holds for 1,000 order keys':
-      'test/lib/consumers/turns.test.ts: starts within 3 × (keys + handlers) starts behind the most keys that take turns',
+      'test/lib/server/consumers/turns.test.ts: starts within 3 × (keys + handlers) starts behind the most keys that take turns',
     'An order key with a backlog keeps its turns on disk':
-      'test/lib/consumers/turns.test.ts: each get a turn within 4 × (keys + handlers) starts on disk',
+      'test/lib/server/consumers/turns.test.ts: each get a turn within 4 × (keys + handlers) starts on disk',
     'A job that has crashed a worker gets its last attempt while keys take turns':
-      'test/lib/consumers/turns.test.ts: keeps its turn if it has timed out, because the worker then frees its slots for it',
+      'test/lib/server/consumers/turns.test.ts: keeps its turn if it has timed out, because the worker then frees its slots for it',
     'Turns keep the reads from the disk few':
-      'test/lib/consumers/turns.test.ts: stay close together on disk, so that a block is loaded only a few times',
+      'test/lib/server/consumers/turns.test.ts: stay close together on disk, so that a block is loaded only a few times',
     '`readyLagMs` grows while too few workers take turns':
-      'test/lib/consumers/worker-status.test.ts: grows while more keys take turns than there are handlers',
+      'test/lib/server/consumers/worker-status.test.ts: grows while more keys take turns than there are handlers',
   },
   'docs/reference/consumers.md#message-status': {
     'A message is `finished` only if the consumer will not deliver it':
-      'test/lib/consumers/message-status-model.test.ts: the status of every message agrees with a model, and no finished message is delivered',
+      'test/lib/server/consumers/message-status-model.test.ts: the status of every message agrees with a model, and no finished message is delivered',
     'No failover contradicts the status of a message':
-      'test/lib/consumers/message-status.test.ts: waits until a majority has the ack and the entry, and has confirmed the master',
+      'test/lib/server/consumers/message-status.test.ts: waits until a majority has the ack and the entry, and has confirmed the master',
   },
   'docs/reference/consumers.md#rate-limits': {
     'Deliveries stay within `maxPerMinute`, and a backlog uses 90 % of it':
-      'test/lib/consumers/rate-limits.test.ts: keeps the bound in every interval, and uses 90 % of the limit if pulls are at most 25 ms apart',
+      'test/lib/server/consumers/rate-limits.test.ts: keeps the bound in every interval, and uses 90 % of the limit if pulls are at most 25 ms apart',
     'A new consumer starts at once, and its deliveries are evenly spaced':
-      'test/lib/consumers/rate-limits.test.ts: delivers the first message at once, and the next ones an interval apart',
+      'test/lib/server/consumers/rate-limits.test.ts: delivers the first message at once, and the next ones an interval apart',
     'Idle time is not saved up':
-      'test/lib/consumers/rate-limits.test.ts: does not save up idle time',
+      'test/lib/server/consumers/rate-limits.test.ts: does not save up idle time',
     '`maxPerKeyPerMinute` limits each order key, while other keys continue':
-      'test/lib/consumers/rate-limits.test.ts: spaces the messages of one key in their order, while other keys continue',
+      'test/lib/server/consumers/rate-limits.test.ts: spaces the messages of one key in their order, while other keys continue',
     'Messages without an order key have no limit per key':
-      'test/lib/consumers/rate-limits.test.ts: does not limit messages without a key',
+      'test/lib/server/consumers/rate-limits.test.ts: does not limit messages without a key',
     'A retry counts toward a limit, and waiting costs no attempt':
-      'test/lib/consumers/rate-limits.test.ts: counts retries too, and the wait costs no attempt',
+      'test/lib/server/consumers/rate-limits.test.ts: counts retries too, and the wait costs no attempt',
     'A changed limit applies at once':
-      'test/lib/consumers/rate-limits.test.ts: applies a raised limit at once',
+      'test/lib/server/consumers/rate-limits.test.ts: applies a raised limit at once',
     'A new master waits for one interval':
-      'test/lib/consumers/rate-limits.test.ts: makes a new master wait for one interval',
+      'test/lib/server/consumers/rate-limits.test.ts: makes a new master wait for one interval',
     'A worker prefetches nothing from a consumer that has a limit':
       'test/client/consume/rates.slow.test.ts: keeps a worker from prefetching',
   },
@@ -372,11 +372,11 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
   },
   'docs/operate/backups.md#verify-a-backup': {
     '`verify` checks every checksum':
-      'test/lib/storage/verify.test.ts: names a flipped, shortened or deleted file, unless a node opens the same log',
+      'test/lib/server/storage/verify.test.ts: names a flipped, shortened or deleted file, unless a node opens the same log',
     '`verify` finds a missing segment':
-      'test/lib/storage/verify.test.ts: finds a missing first, middle or newest segment without any index',
+      'test/lib/server/storage/verify.test.ts: finds a missing first, middle or newest segment without any index',
     '`verify` changes nothing':
-      'test/lib/storage/verify.test.ts: reports the log of an intact directory, and changes no file',
+      'test/lib/server/storage/verify.test.ts: reports the log of an intact directory, and changes no file',
   },
   'docs/operate/backups.md#restore': {
     'A restored log has a new log id':
@@ -392,9 +392,9 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
     'Restored jobs keep their idempotency keys, and no earlier delivery id counts':
       'test/processes/backup/restore-command.slow.test.ts: expires the delivery ids of later resets and of another restore, and keeps the keys',
     'Jobs that were in flight come again at once, which costs no attempt':
-      'test/lib/replication/backup-rules.test.ts: releases the deliveries in flight in a restore, without counting their attempt',
+      'test/lib/server/replication/backup-rules.test.ts: releases the deliveries in flight in a restore, without counting their attempt',
     'Consumers deliver the new messages that take the seqs of lost messages':
-      'test/lib/replication/backup-rules.test.ts: moves a consumer back to the end of the log, also after a reset beyond it',
+      'test/lib/server/replication/backup-rules.test.ts: moves a consumer back to the end of the log, also after a reset beyond it',
     'The result of a job of the old log is rejected':
       'test/client/consume/expired-results.test.ts: of another log are rejected through a member that forwards them',
     'A tail of the old log is reset':
@@ -406,19 +406,19 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
     'An alert fires before retention drops a job':
       'test/processes/monitoring/early-alerts.slow.test.ts: fires before RETAIN_MS drops a stuck job',
     'A snoozed job counts as unfinished':
-      'test/lib/consumers/oldest-unfinished.test.ts: counts from its append if it is snoozed',
+      'test/lib/server/consumers/oldest-unfinished.test.ts: counts from its append if it is snoozed',
     'A wait within `delayMs` raises no alert':
-      'test/lib/consumers/oldest-unfinished.test.ts: counts only what delayMs leaves of the limit in ms',
+      'test/lib/server/consumers/oldest-unfinished.test.ts: counts only what delayMs leaves of the limit in ms',
     'An alert fires before the log is full':
       'test/processes/monitoring/early-alerts.slow.test.ts: fires before the log reaches its limit',
     'A metric shows the free space of the disk':
-      'test/lib/runtime/disk/disk-gauge.test.ts: returns the current space without reserved blocks, from the first read on',
+      'test/lib/server/runtime/disk/disk-gauge.test.ts: returns the current space without reserved blocks, from the first read on',
     'A full log is reported until it has room':
-      'test/lib/core/full-log.test.ts: outlasts a pause of the producers, and ends with a trim',
+      'test/lib/server/core/full-log.test.ts: outlasts a pause of the producers, and ends with a trim',
     'An oversized append does not make the log full':
-      'test/lib/core/full-log.test.ts: neither begins nor ends with an oversized append',
+      'test/lib/server/core/full-log.test.ts: neither begins nor ends with an oversized append',
     'The ages of a consumer are in seconds':
-      'test/lib/runtime/metrics/units.test.ts: seconds for the ages of a consumer, and a ratio for its retention',
+      'test/lib/server/runtime/metrics/units.test.ts: seconds for the ages of a consumer, and a ratio for its retention',
   },
   'docs/reference/python.md#calls': {
     "Python's `decide` reads only committed entries":
@@ -446,7 +446,7 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
     'An acknowledged entry and its key survive a restart of the master':
       'test/processes/replication/recovery.test.ts: recovers every message and idempotency key, on another port, in the next epoch',
     'Every secondary converges to the log of the newest master':
-      'test/lib/core/log/apply.test.ts: ends with exactly the log of the last master, in 300 random histories',
+      'test/lib/server/core/log/apply.test.ts: ends with exactly the log of the last master, in 300 random histories',
     'Anything that a master accepts can be replicated, read, stored and recovered':
       'test/processes/appends/largest.slow.test.ts: is replicated, read, read from disk, and recovered from a secondary',
     'A log of any number of epochs can be replicated and recovered':
@@ -462,9 +462,9 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
     'An append is acknowledged once `w` nodes have stored it':
       'test/processes/appends/write-concern.test.ts: returns 201 once w nodes store the message, and lists them',
     'A node under two names counts once':
-      'test/lib/core/master-recovery.test.ts: counts a node once even if two names lead to it',
+      'test/lib/server/core/master-recovery.test.ts: counts a node once even if two names lead to it',
     'A restarted node counts only for what it still has':
-      'test/lib/core/replication/progress.test.ts: from a new incarnation replaces the acked length, up or down',
+      'test/lib/server/core/replication/progress.test.ts: from a new incarnation replaces the acked length, up or down',
     'With disks all processes may be killed at once':
       'test/processes/storage/disk.slow.test.ts: keep every acknowledged append after SIGKILL of all nodes, FSYNC=always',
     'A master without secondaries keeps its whole log across a kill':
@@ -488,15 +488,15 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
     '`local`: a tail is notified of the first truncated seq':
       'test/processes/reads/tail-resets.slow.test.ts: gets a reset with the first truncated seq, from the node that had them and from others',
     '`majority`: never returns entries that are truncated later':
-      'test/lib/api/read/read-concern.test.ts: does not reset a tail when uncommitted entries are truncated',
+      'test/lib/server/api/read/read-concern.test.ts: does not reset a tail when uncommitted entries are truncated',
     '`majority` with `minSeq`: a client reads its own writes':
-      'test/lib/api/read/read-concern.test.ts: waits with `minSeq` until that seq is committed',
+      'test/lib/server/api/read/read-concern.test.ts: waits with `minSeq` until that seq is committed',
     '`linearizable`: returns everything acknowledged before the read':
       'test/processes/elections/reads.slow.test.ts: returns every earlier acknowledged append, on every member',
   },
   'docs/guarantees.md#order-and-retries': {
     'All nodes return the same bytes':
-      'test/lib/api/read/identical-reads.slow.test.ts: returns identical bytes for any history, key, message and page',
+      'test/lib/server/api/read/identical-reads.slow.test.ts: returns identical bytes for any history, key, message and page',
     'Message 4 is never visible before message 3':
       'test/processes/replication/replicate.test.ts: shows 1 - 1 - 1 - 1,2,3,4 when it receives 1, 3, 4, 2',
     'A secondary stores each message once, despite lost acks and retries':
@@ -504,7 +504,7 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
     'An idempotency key appends once':
       'test/processes/appends/api.test.ts: deduplicates appends by idempotency key, quoted or not',
     'A keyed batch is never split across frames':
-      'test/lib/replication/fetch-route.test.ts: splits frames by message count and bytes, but never within a keyed append',
+      'test/lib/server/replication/fetch-route.test.ts: splits frames by message count and bytes, but never within a keyed append',
     'A keyed batch arrives intact over a slow link':
       'test/processes/replication/slow-link.slow.test.ts: receives a keyed batch of 1 MB intact, without delaying other appends',
     'A browser gets each message once, in order':
@@ -522,15 +522,15 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
   },
   'docs/guarantees.md#consumers': {
     'A message that is not acknowledged in time is delivered again':
-      'test/lib/consumers/consumer.test.ts: redelivers a message, and wakes a pull',
+      'test/lib/server/consumers/consumer.test.ts: redelivers a message, and wakes a pull',
     'Workers get the messages of one key in order':
       'test/client/consume/consume.slow.test.ts: shares the matches among workers, in order per key, with few requests',
     'A dead letter blocks only its own key':
-      'test/lib/consumers/consumer.test.ts: blocks only the key of a dead letter, until that is acknowledged',
+      'test/lib/server/consumers/consumer.test.ts: blocks only the key of a dead letter, until that is acknowledged',
     'A failover repeats no acknowledged message':
       'test/processes/consumers/consumers.slow.test.ts: keep long polls through handovers and a crash, and repeat no acknowledged message',
     'A pull waits for a majority':
-      'test/lib/consumers/coordinator.test.ts: ends when a majority has its version',
+      'test/lib/server/consumers/coordinator.test.ts: ends when a majority has its version',
     'A result is in the log exactly once':
       'test/client/consume/consume.slow.test.ts: continues through a failover, with each result in the log once',
     'No message is delivered before it is due':
@@ -538,23 +538,23 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
     'A pause and a reset survive a crash':
       'test/processes/consumers/delays.slow.test.ts: a forwarded pause and reset survive a crash of all members, and a retry changes nothing',
     'Consumers write no entries':
-      'test/lib/api/consumers.slow.test.ts: delivers one message by default, and writes nothing to the log',
+      'test/lib/server/api/consumers.slow.test.ts: delivers one message by default, and writes nothing to the log',
   },
   'docs/internals/recovery.md#how-a-master-starts': {
     'A new master adopts the most up-to-date log':
-      'test/lib/core/recovery/recovery.test.ts: truncates a local suffix that the best log does not have',
+      'test/lib/server/core/recovery/recovery.test.ts: truncates a local suffix that the best log does not have',
     'A request for an earlier incarnation of a node changes nothing':
       'test/processes/replication/recovery.test.ts: rejects frames and ignores prepares that are addressed to another incarnation',
     'An older master is fenced':
       'test/processes/replication/recovery.test.ts: is fenced permanently, reports it, and returns 503 to waiting clients',
     'An ack with a higher epoch fences a master':
-      'test/lib/core/master-fencing.test.ts: by an ack with a higher epoch ends all waits, rejects appends and still serves reads',
+      'test/lib/server/core/master-fencing.test.ts: by an ack with a higher epoch ends all waits, rejects appends and still serves reads',
   },
   'docs/internals/recovery.md#who-may-take-over': {
     'A new master waits for a paused node that may have the only copy of an entry':
       'test/processes/replication/recovery.test.ts: waits while the only other copy of an acknowledged entry is unreachable',
     'A new master creates no new log while a node that had one is down':
-      'test/lib/core/recovery/recovery-promises.test.ts: prevents a new log after reporting one in the poll, although it is now down',
+      'test/lib/server/core/recovery/recovery-promises.test.ts: prevents a new log after reporting one in the poll, although it is now down',
     'A master with a disk does not wait for a paused node':
       'test/processes/replication/recovery.test.ts: does not wait if it has a disk, because its own log counts',
     'Without a majority nothing is adopted or appended':
@@ -576,7 +576,7 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
     'Without a majority no node serves a linearizable read':
       'test/processes/elections/reads.slow.test.ts: returns 503 at a master that cannot reach a majority',
     'A deposed master that resumes follows the newer master':
-      'test/lib/core/node.test.ts: becomes a secondary when it accepts a newer ballot',
+      'test/lib/server/core/node.test.ts: becomes a secondary when it accepts a newer ballot',
     'A leadership transfer loses nothing':
       'test/processes/elections/handover.slow.test.ts: makes the requested member the master and loses nothing',
     'Appends wait until a leadership transfer ends':
@@ -592,10 +592,10 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
     'The stored member list overrides `MEMBERS`':
       'test/processes/elections/disks.slow.test.ts: only supplies addresses when it differs from the stored member list',
     'A read replica counts toward no quorum':
-      'test/lib/core/membership-changes.test.ts: receives the log but counts toward neither w nor the quorum',
+      'test/lib/server/core/membership-changes.test.ts: receives the log but counts toward neither w nor the quorum',
     'A read replica is promoted once it has all committed entries':
-      'test/lib/core/membership-changes.test.ts: admits a node only once it has all committed entries',
+      'test/lib/server/core/membership-changes.test.ts: admits a node only once it has all committed entries',
     'Members change one at a time':
-      'test/lib/core/membership-changes.test.ts: does not start until a majority has the previous list',
+      'test/lib/server/core/membership-changes.test.ts: does not start until a majority has the previous list',
   },
 };

@@ -1,6 +1,6 @@
 /** The disk space that the `large-log` scenario needs, and the positions of its random reads. */
 import { statfsSync } from 'node:fs';
-import { getBlockBytes } from '../../src/lib/storage/disk-space.ts';
+import { getBlockBytes } from '../../src/lib/server/storage/disk-space.ts';
 
 /** An upper bound for a 100-byte message with its key, in the files of either system. */
 const STORED_BYTES = 250;

@@ -1,7 +1,7 @@
 /** Jobs that commit with a Postgres transaction, beside pg-boss. `docs/internals/benchmark.md` describes the method. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import pg from 'pg';
-import { seededRandom } from '../../src/lib/runtime/random.ts';
+import { seededRandom } from '../../src/lib/server/runtime/random.ts';
 import { until } from '../measure/processes.ts';
 import { interleave } from '../measure/repetitions.ts';
 import { computeRatios, median } from '../measure/statistics.ts';

@@ -1,5 +1,5 @@
 /** The latency of jobs at ordinary traffic, beside BullMQ and pg-boss. `docs/internals/benchmark.md` describes the method. */
-import { seededRandom } from '../../src/lib/runtime/random.ts';
+import { seededRandom } from '../../src/lib/server/runtime/random.ts';
 import { Latencies } from '../load/latencies.ts';
 import { generateArrivals, type JobTimes, runOpenLoop } from '../load/open-loop.ts';
 import { interleave } from '../measure/repetitions.ts';

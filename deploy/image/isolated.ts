@@ -14,7 +14,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 /** How long a node must stay isolated: five heartbeats at the default interval. */
 const ISOLATED_MS = 5000;
 const POLL_MS = 250;
-/** The `detail` of `/readyz` before the first contact; see src/lib/core/readiness.ts. */
+/** The `detail` of `/readyz` before the first contact; see src/lib/server/core/readiness.ts. */
 const NO_MASTER_YET = 'no contact with a master since this node started';
 
 const { PORT: port, TLS_CERT_FILE: certificate } = process.env;

@@ -1,5 +1,5 @@
 /** Every node of the Compose files has a volume, but uses it only with `DATA_DIR`. */
-import { containsLog } from '../../src/lib/storage/directory.ts';
+import { containsLog } from '../../src/lib/server/storage/directory.ts';
 
 /** A warning if the volume has a log that the node will not use; otherwise null. */
 export function describeUnusedVolume(path: string, { DATA_DIR }: NodeJS.ProcessEnv): string | null {

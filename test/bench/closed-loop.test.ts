@@ -8,7 +8,7 @@ import { ClosedLoop } from '../../bench/load/closed-loop.ts';
 import { Latencies } from '../../bench/load/latencies.ts';
 import { HttpProtocol } from '../../bench/load/protocol.ts';
 import { sendOnce } from '../../bench/load/send-once.ts';
-import { listen } from '../lib/http/listen.ts';
+import { listen } from '../lib/server/http/listen.ts';
 import { Authority } from '../support/http/certificates.ts';
 import { waitFor } from '../support/wait.ts';
 

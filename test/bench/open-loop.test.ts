@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import type { OnMessage } from '../../bench/consumers/queue.ts';
 import { generateArrivals, runOpenLoop } from '../../bench/load/open-loop.ts';
-import { seededRandom } from '../../src/lib/runtime/random.ts';
+import { seededRandom } from '../../src/lib/server/runtime/random.ts';
 
 /** A queue that responds only when it has all jobs, and then delivers these ids. */
 function createQueue(jobs: number, delivered: readonly number[]) {

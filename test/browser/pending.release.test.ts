@@ -1,12 +1,12 @@
 /** Repairing a consumer in the web UI: the alert, its pending messages, and replays. */
 import assert from 'node:assert/strict';
 import { describe, type TestContext } from 'node:test';
-import { explainStop } from '../../src/lib/consumers/warnings.ts';
 import {
   OPEN_GUARANTEED,
   OPEN_MAX,
   TABLE_OPEN_MAX,
 } from '../../src/lib/protocol/consumers/limits.ts';
+import { explainStop } from '../../src/lib/server/consumers/warnings.ts';
 import { missingHistory } from '../releases/history.ts';
 import { assertStatus, mustAppend, post, put, request } from '../support/http/client.ts';
 import { startCluster } from '../support/nodes/local.ts';

@@ -12,7 +12,7 @@
  *   RETAIN_MESSAGES=99  minimum number of messages that the nodes retain; default: all
  */
 import { monitorEventLoopDelay } from 'node:perf_hooks';
-import { seededRandom } from '../../src/lib/runtime/random.ts';
+import { seededRandom } from '../../src/lib/server/runtime/random.ts';
 import { Dice } from '../lib/support.ts';
 import { choiceIn, integerIn, isOn } from '../support/settings.ts';
 import { read, wholeLog } from './clients/readers.ts';

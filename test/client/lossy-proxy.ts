@@ -6,7 +6,7 @@ import { createServer, type IncomingMessage, request, type ServerResponse } from
 import { buffer } from 'node:stream/consumers';
 import type { TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { listen } from '../lib/http/listen.ts';
+import { listen } from '../lib/server/http/listen.ts';
 
 /** `late` delivers the request after its connection was closed; `lose-response` closes it once the node has responded. */
 export type Fault = 'reset' | 'bad-gateway' | 'late' | 'lose-response' | 'delay' | null;

@@ -4,7 +4,7 @@ import type { TestContext } from 'node:test';
 import { ReplicatedLogClient, type TailEntry, type TailOptions } from '../../src/client.ts';
 import { RouteHealth } from '../../src/lib/sdk/client/line-stream/route-health.ts';
 import { HEDGE_MS } from '../../src/lib/sdk/client/read/hedge.ts';
-import { listen } from '../lib/http/listen.ts';
+import { listen } from '../lib/server/http/listen.ts';
 import { validatingFetch } from '../support/http/validating-fetch.ts';
 import { holdTimers } from '../support/time.ts';
 import { DEADLINE_MS, waitFor } from '../support/wait.ts';

@@ -13,7 +13,7 @@ import {
   type Receipt,
   type Retry,
 } from '../../src/client.ts';
-import { serve } from '../lib/replication/serve.ts';
+import { serve } from '../lib/server/replication/serve.ts';
 import { startProxy } from '../support/http/http-proxy.ts';
 import { startCluster, startMaster } from '../support/nodes/local.ts';
 import { range } from '../support/range.ts';

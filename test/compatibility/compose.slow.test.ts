@@ -4,7 +4,7 @@
  */
 import { describe, it } from 'node:test';
 import { parse } from 'yaml';
-import { SETTINGS } from '../../src/lib/runtime/config/settings.ts';
+import { SETTINGS } from '../../src/lib/server/runtime/config/settings.ts';
 import { textOf } from '../docs/pages.ts';
 import { missingHistory, RELEASES, releasedPaths, releasedText } from '../releases/history.ts';
 import { configErrorsOf } from './config-errors.ts';

@@ -1,5 +1,5 @@
-import { ConfigError } from '../../src/lib/runtime/config/env-parser.ts';
-import { parseConfig } from '../../src/lib/runtime/start.ts';
+import { ConfigError } from '../../src/lib/server/runtime/config/env-parser.ts';
+import { parseConfig } from '../../src/lib/server/runtime/start.ts';
 
 /**
  * The configuration errors of a current node with these settings. Each starts with the name of a

@@ -7,7 +7,7 @@ import { spawnSync } from 'node:child_process';
 import { tmpdir } from 'node:os';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { nodeHelp } from '../../src/lib/runtime/config/help/variables.ts';
+import { nodeHelp } from '../../src/lib/server/runtime/config/help/variables.ts';
 import { missingHistory, RELEASES, RELEASES_TO_RUN, releasedProgram } from '../releases/history.ts';
 import { request } from '../support/http/client.ts';
 import { startSecondary } from '../support/nodes/local.ts';

@@ -1,8 +1,8 @@
 /** Released clients match these parts of a node's messages, so they must not be reworded. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { describeDifferentLogs } from '../../src/lib/core/log-mismatch.ts';
-import { NodeHarness } from '../lib/core/node-harness.ts';
+import { describeDifferentLogs } from '../../src/lib/server/core/log-mismatch.ts';
+import { NodeHarness } from '../lib/server/core/node-harness.ts';
 import { assertStatus, post, request } from '../support/http/client.ts';
 import { ConsumerAt } from '../support/http/consumers.ts';
 import { startCluster } from '../support/nodes/local.ts';

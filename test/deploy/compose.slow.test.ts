@@ -7,7 +7,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { parse } from 'yaml';
-import { SETTINGS } from '../../src/lib/runtime/config/settings.ts';
+import { SETTINGS } from '../../src/lib/server/runtime/config/settings.ts';
 
 const VARIABLES = Object.entries(SETTINGS).map(([name, { nodes }]) => ({ name, nodes }));
 /**

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { readMemberConfig } from '../../src/lib/runtime/config/member-config.ts';
+import { readMemberConfig } from '../../src/lib/server/runtime/config/member-config.ts';
 import { containersOf, deploy, environmentOf, withoutKustomize } from './kustomization.ts';
 
 describe('deploy/kubernetes/failover', { skip: withoutKustomize }, () => {

@@ -4,8 +4,11 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { readMasterConfig, readSecondaryConfig } from '../../src/lib/runtime/config/config.ts';
-import { readMemberConfig } from '../../src/lib/runtime/config/member-config.ts';
+import {
+  readMasterConfig,
+  readSecondaryConfig,
+} from '../../src/lib/server/runtime/config/config.ts';
+import { readMemberConfig } from '../../src/lib/server/runtime/config/member-config.ts';
 import { Authority } from '../support/http/certificates.ts';
 import {
   containersOf,

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { parse } from 'yaml';
-import { METRIC_NAMES } from '../../src/lib/runtime/metrics/metrics.ts';
+import { METRIC_NAMES } from '../../src/lib/server/runtime/metrics/metrics.ts';
 import { textOf } from '../docs/pages.ts';
 import { newDirectory } from '../support/directory.ts';
 import { APPLICATION_METRIC, promtool, withoutPromtool } from './promtool.ts';

@@ -5,7 +5,7 @@ import { Cron } from 'croner';
 import { z } from 'zod';
 import { type EventEntry, EventLog, event } from '../../src/events.ts';
 import { clientOf } from '../client/support.ts';
-import { consumerOf } from '../lib/consumers/consumer-harness.ts';
+import { consumerOf } from '../lib/server/consumers/consumer-harness.ts';
 import { startMaster } from '../support/nodes/local.ts';
 import { waitFor } from '../support/wait.ts';
 import { findExcerpt, runCode } from './excerpts.ts';

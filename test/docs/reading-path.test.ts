@@ -89,6 +89,6 @@ for (const entryPoint of ['src/master.ts', 'src/secondary.ts']) {
   it(`${entryPoint} points to existing files of the core`, () => {
     const files = [...textOf(entryPoint).matchAll(/^ \* - `(.+?)`/gm)];
     assert(files.length > 0);
-    for (const [, file] of files) assert(existsSync(`${ROOT}src/lib/core/${file}`), file);
+    for (const [, file] of files) assert(existsSync(`${ROOT}src/lib/server/core/${file}`), file);
   });
 }

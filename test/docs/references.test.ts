@@ -4,15 +4,15 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import * as apiLimits from '../../src/lib/api/limits.ts';
-import * as readLimits from '../../src/lib/api/read/limits.ts';
-import { mayTakeOver } from '../../src/lib/core/recovery/completeness.ts';
-import * as httpLimits from '../../src/lib/http/limits.ts';
 import { KEY_LENGTH_MAX } from '../../src/lib/protocol/appends/key-rules.ts';
 import * as wireLimits from '../../src/lib/protocol/limits.ts';
 import { PROBLEMS } from '../../src/lib/protocol/problems.ts';
-import * as replicationLimits from '../../src/lib/replication/limits.ts';
-import { LOG_UNREAD_BYTES_MAX } from '../../src/lib/runtime/logging/logger.ts';
+import * as apiLimits from '../../src/lib/server/api/limits.ts';
+import * as readLimits from '../../src/lib/server/api/read/limits.ts';
+import { mayTakeOver } from '../../src/lib/server/core/recovery/completeness.ts';
+import * as httpLimits from '../../src/lib/server/http/limits.ts';
+import * as replicationLimits from '../../src/lib/server/replication/limits.ts';
+import { LOG_UNREAD_BYTES_MAX } from '../../src/lib/server/runtime/logging/logger.ts';
 import { DOCUMENT } from '../openapi/document.ts';
 import { examplesOf } from './examples.ts';
 import { isRunnable } from './page-runner.ts';

@@ -1,9 +1,13 @@
 /** The documentation tables that are generated from the sources. `npm run tables` writes them. */
 
-import { TIMER_MS_MAX } from '../../src/lib/http/limits.ts';
 import { SETTINGS, type SettingRule } from '../../src/lib/protocol/consumers/settings.ts';
-import { formatDefault, formatHelp, type Setting } from '../../src/lib/runtime/config/setting.ts';
-import { SECTIONS } from '../../src/lib/runtime/config/settings.ts';
+import { TIMER_MS_MAX } from '../../src/lib/server/http/limits.ts';
+import {
+  formatDefault,
+  formatHelp,
+  type Setting,
+} from '../../src/lib/server/runtime/config/setting.ts';
+import { SECTIONS } from '../../src/lib/server/runtime/config/settings.ts';
 import { textOf } from './pages.ts';
 
 type Row = readonly (string | number)[];

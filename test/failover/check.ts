@@ -1,7 +1,7 @@
 /** Runs a scenario on a fresh cluster and exits, with 1 if a guarantee is violated. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { seededRandom } from '../../src/lib/runtime/random.ts';
+import { seededRandom } from '../../src/lib/server/runtime/random.ts';
 import { type ClusterKind, ELECTED } from '../chaos/clusters/cluster-kinds.ts';
 import { DockerCluster } from '../chaos/clusters/docker-cluster.ts';
 import { LocalCluster } from '../chaos/clusters/local-cluster.ts';

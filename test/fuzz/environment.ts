@@ -4,9 +4,12 @@
  */
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { readMasterConfig, readSecondaryConfig } from '../../src/lib/runtime/config/config.ts';
-import { ConfigError } from '../../src/lib/runtime/config/env-parser.ts';
-import { SETTINGS } from '../../src/lib/runtime/config/settings.ts';
+import {
+  readMasterConfig,
+  readSecondaryConfig,
+} from '../../src/lib/server/runtime/config/config.ts';
+import { ConfigError } from '../../src/lib/server/runtime/config/env-parser.ts';
+import { SETTINGS } from '../../src/lib/server/runtime/config/settings.ts';
 import { withinDeadline } from '../support/time.ts';
 import { number, text, weighted } from './arbitraries.ts';
 import { type Property, pure } from './property.ts';

@@ -7,21 +7,25 @@ import assert from 'node:assert/strict';
 import { IncomingMessage } from 'node:http';
 import { Socket } from 'node:net';
 import fc from 'fast-check';
+import { HttpProblem } from '../../src/lib/protocol/problems.ts';
 import {
   matchesEtag,
   parseIdempotencyKey,
   parsePrefer,
   preferredType,
   requireContentType,
-} from '../../src/lib/http/headers.ts';
-import { parsePosition, parseQuery, timeParameter } from '../../src/lib/http/server/query.ts';
-import { HttpProblem } from '../../src/lib/protocol/problems.ts';
-import { parseAck } from '../../src/lib/wire/ack.ts';
-import { parseAppend, parseW, parseWText } from '../../src/lib/wire/append-body.ts';
-import { parseEventId } from '../../src/lib/wire/event-id.ts';
-import { parseFaults } from '../../src/lib/wire/faults.ts';
-import { parseJson } from '../../src/lib/wire/fields.ts';
-import { parseHeartbeat } from '../../src/lib/wire/heartbeat.ts';
+} from '../../src/lib/server/http/headers.ts';
+import {
+  parsePosition,
+  parseQuery,
+  timeParameter,
+} from '../../src/lib/server/http/server/query.ts';
+import { parseAck } from '../../src/lib/server/wire/ack.ts';
+import { parseAppend, parseW, parseWText } from '../../src/lib/server/wire/append-body.ts';
+import { parseEventId } from '../../src/lib/server/wire/event-id.ts';
+import { parseFaults } from '../../src/lib/server/wire/faults.ts';
+import { parseJson } from '../../src/lib/server/wire/fields.ts';
+import { parseHeartbeat } from '../../src/lib/server/wire/heartbeat.ts';
 import { textOf } from '../lib/support.ts';
 import { deepJson, halfValid, json, mutated, number, text } from './arbitraries.ts';
 import { type Property, pure } from './property.ts';

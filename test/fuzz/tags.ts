@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { isTagString, splitTags } from '../../src/lib/protocol/tags/tags.ts';
-import { readAppend, readBulk } from '../../src/lib/wire/append-body.ts';
-import { parseFilterQuery, tagsField } from '../../src/lib/wire/tags.ts';
+import { readAppend, readBulk } from '../../src/lib/server/wire/append-body.ts';
+import { parseFilterQuery, tagsField } from '../../src/lib/server/wire/tags.ts';
 import { halfValid, json, text } from './arbitraries.ts';
 import { tryParse } from './parsers.ts';
 import { type Property, pure } from './property.ts';

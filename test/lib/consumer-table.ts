@@ -1,8 +1,8 @@
 /** A valid consumer table of log L, with one message in flight and one dead letter. */
 
-import { type ConsumerChange, DEAD, IN_FLIGHT } from '../../src/lib/consumers/state.ts';
-import type { TableSnapshot } from '../../src/lib/consumers/table.ts';
-import { BASE_SETTINGS } from './consumers/consumer-harness.ts';
+import { type ConsumerChange, DEAD, IN_FLIGHT } from '../../src/lib/server/consumers/state.ts';
+import type { TableSnapshot } from '../../src/lib/server/consumers/table.ts';
+import { BASE_SETTINGS } from './server/consumers/consumer-harness.ts';
 
 export const CHANGE: ConsumerChange = {
   name: 'mailer',

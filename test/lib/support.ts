@@ -1,7 +1,7 @@
 /** Shared test helpers: seeded random values, and a log's messages as strings. */
-import type { Log } from '../../src/lib/core/log/log.ts';
-import type { HeartbeatRequest, Prepare } from '../../src/lib/core/protocol.ts';
-import { seededRandom } from '../../src/lib/runtime/random.ts';
+import type { Log } from '../../src/lib/server/core/log/log.ts';
+import type { HeartbeatRequest, Prepare } from '../../src/lib/server/core/protocol.ts';
+import { seededRandom } from '../../src/lib/server/runtime/random.ts';
 import { isInDepth } from '../support/depth.ts';
 
 /** Characters of one to four UTF-8 bytes, and characters that JSON escapes. */

@@ -2,14 +2,14 @@
 import type { FeatureBugs } from './mutant.ts';
 
 export const ADDRESS_BUGS: FeatureBugs = {
-  'src/lib/core/election/cluster-guard.ts': {
+  'src/lib/server/core/election/cluster-guard.ts': {
     'addresses: a return to the address in MEMBERS counts as a move': {
       text: 'this.#configured = configured;',
       replacement: 'this.#configured = [];',
       guarantee: 'A member is accepted at its address in `MEMBERS`',
     },
   },
-  'src/lib/core/election/address-check.ts': {
+  'src/lib/server/core/election/address-check.ts': {
     'addresses: a member stays listed by IP address': {
       text: 'if (problem === null) master.setPeerUrl(member, member.bootId);',
       guarantee: 'The member list returns to the names of members',
@@ -24,7 +24,7 @@ export const ADDRESS_BUGS: FeatureBugs = {
       guarantee: 'Members without a master find each other through `MEMBERS`',
     },
   },
-  'src/lib/core/node.ts': {
+  'src/lib/server/core/node.ts': {
     'addresses: a moved member reports its old entry of MEMBERS': {
       text: 'const { ownUrl } = this.#config.election as MembersConfig;',
       replacement:

@@ -37,7 +37,7 @@ export const BACKUP_BUGS: FeatureBugs = {
       guarantee: 'A failed run leaves the previous backup whole',
     },
   },
-  'src/lib/api/backup.ts': {
+  'src/lib/server/api/backup.ts': {
     'backup: uncommitted messages are copied': {
       text: 'writeFrames(res, core, from, committed)',
       replacement: 'writeFrames(res, core, from, log.length)',
@@ -62,26 +62,26 @@ export const BACKUP_BUGS: FeatureBugs = {
       guarantee: 'A backup keeps trimmed messages, unless `--trim` is given',
     },
   },
-  'src/lib/storage/storage.ts': {
+  'src/lib/server/storage/storage.ts': {
     'backup: a first backup is not marked as unfinished': {
       text: 'else if (directory.segments().length === 0) markUnfinishedBackup(directory);',
       guarantee: '`verify` and the nodes reject an unfinished first backup',
     },
   },
-  'src/lib/storage/checkpoint.ts': {
+  'src/lib/server/storage/checkpoint.ts': {
     'backup: a shared checkpoint is overwritten': {
       text: 'disk.fstatSync(fd).nlink > 1',
       replacement: 'false',
       guarantee: 'A later backup does not change a copy with hard links',
     },
   },
-  'src/lib/replication/backup-rules.ts': {
+  'src/lib/server/replication/backup-rules.ts': {
     'backup: a diverged log continues a backup': {
       text: '&& ballotsCompatible(written, end)',
       guarantee: 'A backup that cannot be continued stays unchanged',
     },
   },
-  'src/lib/storage/verify/verify.ts': {
+  'src/lib/server/storage/verify/verify.ts': {
     'verify: indexes are not checked': {
       text: 'checkIndexes(directory, findings, needed, checker.buffer);',
       guarantee: '`verify` checks every checksum',

@@ -2,14 +2,14 @@
 import type { Bugs } from './mutant.ts';
 
 export const COLD_LOG_BUGS: Bugs = {
-  'core/keys/log-keys.ts': {
+  'server/core/keys/log-keys.ts': {
     'the keys of cold entries are forgotten': {
       text: 'return this.#findCold(key) ?? this.recent.find(key);',
       replacement: 'return this.recent.find(key);',
       breaks: ['keys-replicated', 'no-duplicates', 'keyed-append-atomic'],
     },
   },
-  'core/keys/key-lookup.ts': {
+  'server/core/keys/key-lookup.ts': {
     'work: a step of a lookup reads all its blocks': {
       text: 'this.#loading = this.#blocks.take();',
       replacement: `for (let next = this.#blocks.take(); next; next = this.#blocks.take())
@@ -21,13 +21,13 @@ export const COLD_LOG_BUGS: Bugs = {
       breaks: ['no-duplicates', 'keys-replicated', 'keyed-append-atomic'],
     },
   },
-  'core/appends.ts': {
+  'server/core/appends.ts': {
     'work: an append ignores its lookup': {
       text: 'if (resolved !== undefined) return resolved.lookup.find(resolved.index);',
       breaks: ['bounded-work'],
     },
   },
-  'core/replication/outgoing-stream.ts': {
+  'server/core/replication/outgoing-stream.ts': {
     'a frame of cold entries ends with its prefetch, inside a keyed append': {
       text: 'replica.keys.runEnd(last)',
       replacement: 'last',

@@ -4,7 +4,7 @@
 import type { Bugs } from './mutant.ts';
 
 export const COMPLETENESS_BUGS: Bugs = {
-  'core/recovery/completeness.ts': {
+  'server/core/recovery/completeness.ts': {
     'a majority of responders is enough, even if they are incomplete': {
       text: 'logId !== null && complete.length >= nodes - majority + 1;',
       replacement: 'logId !== null;',
@@ -15,7 +15,7 @@ export const COMPLETENESS_BUGS: Bugs = {
       replacement: 'true;',
       breaks: ['takeover-safety'],
       test: [
-        'core/recovery/completeness.test.ts',
+        'server/core/recovery/completeness.test.ts',
         'matches a model that enumerates every majority, for all clusters of up to 4 nodes',
       ],
     },
@@ -31,7 +31,7 @@ export const COMPLETENESS_BUGS: Bugs = {
   if`,
       breaks: ['takeover-safety'],
       test: [
-        'core/recovery/completeness.test.ts',
+        'server/core/recovery/completeness.test.ts',
         'matches a model that enumerates every majority, for all clusters of up to 4 nodes',
       ],
     },
@@ -50,7 +50,7 @@ export const COMPLETENESS_BUGS: Bugs = {
       replacement: 'if (logId === null && !isAnyUnresponsive)',
       breaks: ['takeover-safety'],
       test: [
-        'core/recovery/completeness.test.ts',
+        'server/core/recovery/completeness.test.ts',
         'matches a model that enumerates every majority, for all clusters of up to 4 nodes',
       ],
     },
@@ -60,12 +60,12 @@ export const COMPLETENESS_BUGS: Bugs = {
       breaks: ['completeness-flag'],
     },
   },
-  'core/recovery/recovery.ts': {
+  'server/core/recovery/recovery.ts': {
     'a secondary that refuses connections is treated as unresponsive forever': {
       text: 'else if (isDown) this.#down.add(secondary);',
       breaks: ['takeover-liveness'],
       test: [
-        'core/recovery/recovery-promises.test.ts',
+        'server/core/recovery/recovery-promises.test.ts',
         'blocks recovery if it times out between poll and promise, but not if it goes down',
       ],
     },
@@ -75,13 +75,13 @@ export const COMPLETENESS_BUGS: Bugs = {
       breaks: ['takeover-safety'],
     },
   },
-  'core/replication/progress.ts': {
+  'server/core/replication/progress.ts': {
     'a late secondary becomes complete at the length that the master took over': {
       text: 'this.completeFrom = this.#ownLength();',
       breaks: ['completeness-flag'],
     },
   },
-  'core/log/apply.ts': {
+  'server/core/log/apply.ts': {
     'a node applies a completeness update addressed to another incarnation': {
       text: 'if (prepare === null || (bootId !== null && bootId !== this.#bootId)) return;',
       replacement: 'if (prepare === null) return;',
@@ -93,7 +93,7 @@ export const COMPLETENESS_BUGS: Bugs = {
       breaks: ['stale-incarnation-ignored', 'completeness-flag'],
     },
   },
-  'core/log/replica.ts': {
+  'server/core/log/replica.ts': {
     'joining another log discards the promise': {
       text: 'if (!this.#journal.begin(logId, this.#ballot, base)) return false;',
       replacement: `this.#ballot = NO_BALLOT;
@@ -111,21 +111,21 @@ export const COMPLETENESS_BUGS: Bugs = {
       breaks: ['committed-is-final'],
     },
   },
-  'core/readiness.ts': {
+  'server/core/readiness.ts': {
     'a node is ready at its first contact with a master': {
       text: 'if (!hasCaughtUp) {',
       replacement: 'if (!hasSeenMaster) {',
       breaks: ['rolling-restart-lossless', 'available-after-faults'],
     },
   },
-  'core/voters.ts': {
+  'server/core/voters.ts': {
     'a master does not become complete when it takes over': {
       text: 'return this.#replica.becomeComplete();',
       replacement: 'return this.#replica.hasLog;',
       breaks: ['completeness-flag'],
     },
   },
-  'core/master.ts': {
+  'server/core/master.ts': {
     'an entry stored by a minority is committed': {
       text: 'this.#tracker.lengthOn(majorityOf(this.nodes))',
       replacement: 'this.#tracker.lengthOn(Math.max(1, majorityOf(this.nodes) - 1))',

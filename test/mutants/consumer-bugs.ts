@@ -2,18 +2,18 @@
 import type { Bugs } from './mutant.ts';
 
 export const CONSUMER_BUGS: Bugs = {
-  'consumers/pull.ts': {
+  'server/consumers/pull.ts': {
     'consumers: a settlement does not wait for a majority': {
       text: 'if (ack.length + nack.length + extend.length + release.length + snooze.length > 0)',
       replacement: 'if (false)',
       breaks: ['acks-are-final', 'attempts-reach-workers'],
       test: [
-        'consumers/pull.test.ts',
+        'server/consumers/pull.test.ts',
         'waits for a majority even if its settlement changes nothing',
       ],
     },
   },
-  'consumers/consumer.ts': {
+  'server/consumers/consumer.ts': {
     'consumers: a finished message does not unblock the next one of its key': {
       text: 'if (successor !== undefined) this.#open(successor, { isNewKey: false });',
       replacement: 'if (successor !== undefined) void successor;',
@@ -34,7 +34,7 @@ export const CONSUMER_BUGS: Bugs = {
       replacement:
         'if (this.matches.orderKeys === null) this.#close(message); else if (isPermanent ||',
       breaks: ['matches-are-delivered'],
-      test: ['consumers/access.test.ts', 'succeeds when a majority has its change'],
+      test: ['server/consumers/access.test.ts', 'succeeds when a majority has its change'],
     },
     'turns: a released last attempt loses its turn': {
       text: '(hasFailed || wasPrefetched)',
@@ -48,26 +48,29 @@ export const CONSUMER_BUGS: Bugs = {
     'turns: prefetched messages lose their turn': {
       text: ' || wasPrefetched',
       breaks: [],
-      test: ['consumers/turns.test.ts', 'keeps its turn if it was prefetched'],
+      test: ['server/consumers/turns.test.ts', 'keeps its turn if it was prefetched'],
     },
     'turns: a released retry follows the prefetched messages': {
       text: 'timeoutPriority + message.attempts',
       replacement: 'timeoutPriority',
       breaks: [],
-      test: ['consumers/turns.test.ts', 'goes before those with fewer failed attempts'],
+      test: ['server/consumers/turns.test.ts', 'goes before those with fewer failed attempts'],
     },
     'turns: a released message never yields': {
       text: 'releases > TURN_RELEASES_MAX',
       replacement: 'false',
       breaks: [],
-      test: ['consumers/turns.test.ts', 'does not stop the others if it is released for ever'],
+      test: [
+        'server/consumers/turns.test.ts',
+        'does not stop the others if it is released for ever',
+      ],
     },
     'turns: a retry that was often released never keeps its turn again': {
       text: 'releases % 2 === 1',
       replacement: 'true',
       breaks: [],
       test: [
-        'consumers/turns.test.ts',
+        'server/consumers/turns.test.ts',
         'gets two deliveries in each turn if it has failed, however often it was released',
       ],
     },
@@ -75,69 +78,75 @@ export const CONSUMER_BUGS: Bugs = {
       text: 'this.#moveToDue(message, at)',
       replacement: 'this.#move(message, READY, at)',
       breaks: [],
-      test: ['consumers/turns.test.ts', 'goes before the waiting keys after a nack'],
+      test: ['server/consumers/turns.test.ts', 'goes before the waiting keys after a nack'],
     },
     'turns: the most keys leave no room for another': {
       text: 'this.#ready.size + 1',
       replacement: 'this.#ready.size',
       breaks: [],
       test: [
-        'consumers/turns.test.ts',
+        'server/consumers/turns.test.ts',
         'starts within the bound if every key is finished before its next message is passed',
       ],
     },
     'turns: each key loads the blocks that it searches': {
       text: ', this.#host.blockTags',
       breaks: [],
-      test: ['consumers/turns.test.ts', 'load each block at most once to find their next messages'],
+      test: [
+        'server/consumers/turns.test.ts',
+        'load each block at most once to find their next messages',
+      ],
     },
   },
-  'consumers/retention.ts': {
+  'server/consumers/retention.ts': {
     'consumers: a trimmed open message is not counted as skipped': {
       text: 'state.skipped += 1 + this.#host.finish(',
       replacement: 'state.skipped += this.#host.finish(',
       breaks: ['matches-are-delivered', 'keys-in-order'],
     },
   },
-  'consumers/order-keys.ts': {
+  'server/consumers/order-keys.ts': {
     'consumers: a new master does not know the keys of the open messages': {
       text: 'this.readAllKeys(log);\n    const tag',
       replacement: 'const tag',
       breaks: ['keys-in-order', 'backlog-is-exact'],
-      test: ['consumers/consumer.test.ts', 'keeps the order after a failover'],
+      test: ['server/consumers/consumer.test.ts', 'keeps the order after a failover'],
     },
     'turns: the earlier generation of freed keys is forgotten': {
       text: ' || this.#freedEarlier.has(tag)',
       breaks: [],
       test: [
-        'consumers/turns.test.ts',
+        'server/consumers/turns.test.ts',
         'starts within the bound if every key is finished before its next message is passed',
       ],
     },
   },
-  'consumers/cursor.ts': {
+  'server/consumers/cursor.ts': {
     'consumers: a delivered message stays in the backlog': {
       text: 'state.ahead = Math.max(0, state.ahead - 1);',
       breaks: ['backlog-is-exact'],
       test: [
-        'consumers/model.test.ts',
+        'server/consumers/model.test.ts',
         'a consumer behaves like a naive model through random failovers, trims, resets and replays',
       ],
     },
   },
-  'consumers/coordinator.ts': {
+  'server/consumers/coordinator.ts': {
     'consumers: a pull returns before a majority has its acks': {
       text: "this.#endWaits('acked', ({ version }) => version <= replicated);",
       replacement: "this.#endWaits('acked', () => true);",
       breaks: ['acks-are-final'],
     },
   },
-  'core/recovery/recovery.ts': {
+  'server/core/recovery/recovery.ts': {
     'consumers: a new master keeps its own table although another is newer': {
       text: 'if (newest === null || compareVersions(consumers, newest) > 0)',
       replacement: 'if (newest === null)',
       breaks: ['acks-are-final'],
-      test: ['consumers/replication.test.ts', 'keeps the local table unless another is newer'],
+      test: [
+        'server/consumers/replication.test.ts',
+        'keeps the local table unless another is newer',
+      ],
     },
   },
   'sdk/client/consume/worker.ts': {
@@ -151,12 +160,12 @@ export const CONSUMER_BUGS: Bugs = {
       ],
     },
   },
-  'consumers/ready-queue.ts': {
+  'server/consumers/ready-queue.ts': {
     'turns: early turns have no limit': {
       text: 'this.#earlyDebt += 1;',
       breaks: [],
       test: [
-        'consumers/turns.test.ts',
+        'server/consumers/turns.test.ts',
         'starts within the bound if a few keys retry without a pause',
       ],
     },
@@ -164,14 +173,14 @@ export const CONSUMER_BUGS: Bugs = {
       text: 'EARLY_RESERVE_SHARE * this.size',
       replacement: '0',
       breaks: [],
-      test: ['consumers/turns.test.ts', 'goes first on disk, also late in a round'],
+      test: ['server/consumers/turns.test.ts', 'goes first on disk, also late in a round'],
     },
     'turns: early turns run out': {
       text: 'this.#earlyDebt - EARLY_TURN_RATIO',
       replacement: 'this.#earlyDebt',
       breaks: [],
       test: [
-        'consumers/turns.test.ts',
+        'server/consumers/turns.test.ts',
         'goes first in every round, if one of four deliveries is a retry',
       ],
     },
@@ -179,7 +188,7 @@ export const CONSUMER_BUGS: Bugs = {
       text: 'this.allowEarlyTurn(message);',
       breaks: [],
       test: [
-        'consumers/turns.test.ts',
+        'server/consumers/turns.test.ts',
         "goes before the waiting keys after a wait for its key's rate",
       ],
     },
@@ -188,7 +197,7 @@ export const CONSUMER_BUGS: Bugs = {
 
 /** Bugs in pulls and other requests, for the seeds of `consumer-failovers.ts`. */
 export const CONSUMER_FAILOVER_BUGS: Bugs = {
-  'consumers/consumer.ts': {
+  'server/consumers/consumer.ts': {
     'pulls: a new master forgets the delay of a nack': {
       text: '#dueTimes = new DueTimes(state, now);',
       replacement: `#dueTimes = new DueTimes(state, now);
@@ -199,10 +208,10 @@ export const CONSUMER_FAILOVER_BUGS: Bugs = {
       text: 'const isAhead = id.seq >= this.state.next;',
       replacement: 'const isAhead = false; if (id.seq >= this.state.next) return;',
       breaks: ['acks-are-final'],
-      test: ['consumers/consumer.test.ts', 'counts, and is reported as expired'],
+      test: ['server/consumers/consumer.test.ts', 'counts, and is reported as expired'],
     },
   },
-  'consumers/idempotency-keys.ts': {
+  'server/consumers/idempotency-keys.ts': {
     'pulls: a key depends on the newest epoch': {
       text: 'findEpochStart(epochs, seq)',
       replacement: 'epochs.at(-1)',
@@ -213,22 +222,22 @@ export const CONSUMER_FAILOVER_BUGS: Bugs = {
       replacement: 'undefined',
       breaks: ['keys-identify-messages'],
       test: [
-        'consumers/idempotency-keys.test.ts',
+        'server/consumers/idempotency-keys.test.ts',
         'and the delivery id differ for a new message at a lost seq',
       ],
     },
   },
-  'consumers/pull.ts': {
+  'server/consumers/pull.ts': {
     'pulls: a pull takes messages during a leadership transfer': {
       text: 'if (this.#coordinator.isHandingOver)',
       replacement: 'if (false)',
       breaks: ['attempts-reach-workers'],
-      test: ['consumers/pull.test.ts', 'makes pulls wait until it fails'],
+      test: ['server/consumers/pull.test.ts', 'makes pulls wait until it fails'],
     },
     'pulls: a leadership transfer does not wait for unsent messages': {
       text: 'this.#coordinator.unsent.add(this);',
       breaks: ['attempts-reach-workers'],
-      test: ['consumers/pull.test.ts', 'is offered only when the taken messages are sent'],
+      test: ['server/consumers/pull.test.ts', 'is offered only when the taken messages are sent'],
     },
     'pulls: a failed pull keeps its messages in flight': {
       text: 'release: this.#taken }',
@@ -244,31 +253,34 @@ export const CONSUMER_FAILOVER_BUGS: Bugs = {
       replacement: 'deliver)',
       breaks: ['timed-out-alone'],
       test: [
-        'consumers/pull.test.ts',
+        'server/consumers/pull.test.ts',
         'adds no timed-out message to those that it took before a pause',
       ],
     },
   },
-  'consumers/commands.ts': {
+  'server/consumers/commands.ts': {
     'deletion: a DELETE returns 404 without superseding older tables': {
       text: 'coordinator.ensureTable()',
       replacement: 'null',
       breaks: ['deleted-stays-deleted'],
     },
   },
-  'consumers/access.ts': {
+  'server/consumers/access.ts': {
     'deletion: a DELETE returns before a majority has it': {
       text: 'else awaitMajority(master, now, (rejection)',
       replacement:
         'else if (outcome === null) onEnd(null); else awaitMajority(master, now, (rejection)',
       breaks: ['deleted-stays-deleted'],
-      test: ['consumers/access.test.ts', 'succeeds when a majority has its change'],
+      test: ['server/consumers/access.test.ts', 'succeeds when a majority has its change'],
     },
     'deletion: a 404 does not wait for a majority': {
       text: 'collectTwo((failure) => onEnd(failure ?? rejection));',
       replacement: '() => {}; onEnd(rejection);',
       breaks: ['deleted-stays-deleted'],
-      test: ['consumers/access.test.ts', 'fails at once if too many leadership checks are waiting'],
+      test: [
+        'server/consumers/access.test.ts',
+        'fails at once if too many leadership checks are waiting',
+      ],
     },
   },
 };

@@ -2,7 +2,7 @@
 import type { Bugs } from './mutant.ts';
 
 export const DELAY_BUGS: Bugs = {
-  'consumers/due-times.ts': {
+  'server/consumers/due-times.ts': {
     'delays: a message is due 100 ms early': {
       text: 'entryTime + this.#state.settings.delayMs',
       replacement: 'entryTime + this.#state.settings.delayMs - 100',
@@ -13,7 +13,7 @@ export const DELAY_BUGS: Bugs = {
       replacement: 'const dueAt = 0;',
       breaks: ['delay-holds'],
       test: [
-        'consumers/delays.test.ts',
+        'server/consumers/delays.test.ts',
         'applies a new value to all messages that are not delivered yet',
       ],
     },
@@ -22,7 +22,7 @@ export const DELAY_BUGS: Bugs = {
       replacement: 'const waitMs = this.queue.nextDueAt - time;',
       breaks: ['polls-wake'],
       test: [
-        'consumers/delays.test.ts',
+        'server/consumers/delays.test.ts',
         'holds each match until its time plus the delay, and then wakes the long polls',
       ],
     },
@@ -31,7 +31,7 @@ export const DELAY_BUGS: Bugs = {
       replacement: 'const waitMs = this.#matchDueAt - time;',
       breaks: ['polls-wake'],
       test: [
-        'consumers/consumer.test.ts',
+        'server/consumers/consumer.test.ts',
         'delays the message by 1 s, doubling, until it is a dead letter',
       ],
     },
@@ -39,20 +39,20 @@ export const DELAY_BUGS: Bugs = {
       text: 'if (this.#matchDueAt <= time) this.forgetNextMatch();',
       breaks: ['polls-wake', 'matches-are-delivered', 'convergence'],
       test: [
-        'consumers/delays.test.ts',
+        'server/consumers/delays.test.ts',
         'holds each match until its time plus the delay, and then wakes the long polls',
       ],
     },
   },
-  'core/due-queue.ts': {
+  'server/core/due-queue.ts': {
     'delays: the queue is not ordered by due time': {
       text: '(a.dueAt - b.dueAt || a.rank - b.rank) < 0',
       replacement: 'a.rank < b.rank',
       breaks: ['polls-wake'],
-      test: ['consumers/consumer.test.ts', 'can set its own delay'],
+      test: ['server/consumers/consumer.test.ts', 'can set its own delay'],
     },
   },
-  'consumers/delayed-count.ts': {
+  'server/consumers/delayed-count.ts': {
     'delays: a match that has become due still counts as delayed': {
       text: 'this.#matches -= seqs.length;',
       breaks: ['delayed-is-exact'],
@@ -62,12 +62,12 @@ export const DELAY_BUGS: Bugs = {
       replacement: 'this.#from < log.log.start',
       breaks: ['delayed-is-exact'],
       test: [
-        'consumers/model.test.ts',
+        'server/consumers/model.test.ts',
         'a consumer behaves like a naive model through random failovers, trims, resets and replays',
       ],
     },
   },
-  'consumers/consumer.ts': {
+  'server/consumers/consumer.ts': {
     'delays: a snooze costs an attempt': {
       text: 'message.attempts -= 1; message.snoozedUntil',
       replacement: 'message.snoozedUntil',
@@ -89,13 +89,13 @@ export const DELAY_BUGS: Bugs = {
       breaks: ['pause-holds'],
     },
   },
-  'consumers/matches.ts': {
+  'server/consumers/matches.ts': {
     'delays: a reset keeps the keys of the forgotten messages blocked': {
       text: 'this.#onChange); this.#finishMove();',
       replacement: 'this.#onChange); this.moves += 1; this.#dueTimes.forgetNextMatch();',
       breaks: ['backlog-is-exact', 'matches-are-delivered', 'keys-in-order'],
       test: [
-        'consumers/reset.test.ts',
+        'server/consumers/reset.test.ts',
         'expires an ack that is still searching for the next message of its key',
       ],
     },
@@ -109,16 +109,16 @@ export const DELAY_BUGS: Bugs = {
       text: 'const doubled = retryMs * 2',
       replacement: 'const doubled = 1000 * 2',
       breaks: ['retry-delay-holds'],
-      test: ['consumers/delays.test.ts', 'is the delay after the first nack, and doubles'],
+      test: ['server/consumers/delays.test.ts', 'is the delay after the first nack, and doubles'],
     },
   },
-  'consumers/stored-definition.ts': {
+  'server/consumers/stored-definition.ts': {
     'delays: a pause is not replicated': {
       text: '...(paused && { paused }),',
       breaks: ['pause-holds', 'definitions-are-final'],
     },
   },
-  'consumers/coordinator.ts': {
+  'server/consumers/coordinator.ts': {
     'delays: a PUT without delayMs removes the delay': {
       text: 'existing?.state.settings ?? DEFAULT_SETTINGS',
       replacement: 'DEFAULT_SETTINGS',
@@ -128,7 +128,7 @@ export const DELAY_BUGS: Bugs = {
       text: 'if (settings.delayMs !== before.delayMs) consumer.reschedule(now);',
       breaks: ['polls-wake'],
       test: [
-        'consumers/delays.test.ts',
+        'server/consumers/delays.test.ts',
         'applies a new value to all messages that are not delivered yet',
       ],
     },
@@ -136,14 +136,14 @@ export const DELAY_BUGS: Bugs = {
       text: 'consumer.wake(); this.#logDefinition(isPaused',
       replacement: 'this.#logDefinition(isPaused',
       breaks: ['polls-wake'],
-      test: ['consumers/reset.test.ts', 'delivers nothing, and counts acks'],
+      test: ['server/consumers/reset.test.ts', 'delivers nothing, and counts acks'],
     },
     'delays: a reset wakes no long poll': {
       text: 'consumer.restart(previous, now);',
       replacement: 'consumer.listeners.clear(); consumer.restart(previous, now);',
       breaks: ['polls-wake'],
       test: [
-        'consumers/reset.test.ts',
+        'server/consumers/reset.test.ts',
         'forgets what is in flight, delayed or dead, and expires earlier ids',
       ],
     },
@@ -153,26 +153,29 @@ export const DELAY_BUGS: Bugs = {
       breaks: ['reset-applies-once'],
     },
   },
-  'consumers/access.ts': {
+  'server/consumers/access.ts': {
     'delays: a pause or a reset returns before a majority has it': {
       text: 'else awaitMajority(master, now, (rejection) => onEnd(rejection ?? outcome));',
       replacement: 'else onEnd(outcome);',
       breaks: ['definitions-are-final'],
-      test: ['consumers/reset.test.ts', 'succeeds when a majority has it, also when it is retried'],
+      test: [
+        'server/consumers/reset.test.ts',
+        'succeeds when a majority has it, also when it is retried',
+      ],
     },
   },
-  'consumers/table.ts': {
+  'server/consumers/table.ts': {
     'delays: a secondary acknowledges a reset before it has saved it': {
       text: 'const isRedefined = snapshot.definedAt !== this.head?.definedAt;',
       replacement: 'const isRedefined = this.head === null;',
       breaks: ['definitions-are-final'],
       test: [
-        'consumers/table.test.ts',
+        'server/consumers/table.test.ts',
         'saves definitions at once, and progress in the background',
       ],
     },
   },
-  'consumers/reset.ts': {
+  'server/consumers/reset.ts': {
     'delays: an ack from before a reset counts': {
       text: 'const generation = state.generation + 1;',
       replacement: 'const { generation } = state;',
@@ -183,7 +186,7 @@ export const DELAY_BUGS: Bugs = {
       replacement: 'false ?',
       breaks: ['reset-is-exact'],
       test: [
-        'consumers/reset.test.ts',
+        'server/consumers/reset.test.ts',
         'is rejected for a trimmed seq, but an early time means the start of the log',
       ],
     },
@@ -192,7 +195,7 @@ export const DELAY_BUGS: Bugs = {
       replacement: 'log.firstSince(target.since) + 1',
       breaks: ['reset-is-exact'],
       test: [
-        'consumers/reset.test.ts',
+        'server/consumers/reset.test.ts',
         'moves to a seq, a time or the end, and keeps the settings',
       ],
     },
@@ -206,7 +209,7 @@ export const DELAY_BUGS: Bugs = {
       replacement: 'keySalt: false ?',
       breaks: ['keys-identify-messages'],
       test: [
-        'consumers/reset.test.ts',
+        'server/consumers/reset.test.ts',
         'keeps the idempotency keys, and changes them for good with newKeys',
       ],
     },
@@ -215,7 +218,7 @@ export const DELAY_BUGS: Bugs = {
       replacement: "''",
       breaks: ['keys-identify-messages'],
       test: [
-        'consumers/reset.test.ts',
+        'server/consumers/reset.test.ts',
         'keeps the idempotency keys, and changes them for good with newKeys',
       ],
     },

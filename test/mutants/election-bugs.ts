@@ -2,7 +2,7 @@
 import type { Bugs } from './mutant.ts';
 
 export const ELECTION_BUGS: Bugs = {
-  'core/recovery/recovery.ts': {
+  'server/core/recovery/recovery.ts': {
     'a candidate in an election does not promise its own ballot': {
       text: 'this.#candidate.applier.lead(prepare);',
       replacement:
@@ -17,7 +17,7 @@ export const ELECTION_BUGS: Bugs = {
       breaksInSmallWorlds: ['committed-is-final'],
     },
   },
-  'core/log/apply.ts': {
+  'server/core/log/apply.ts': {
     'a member accepts a prepare without promising its ballot': {
       text: `this.#promise(prepare);
     return true;`,
@@ -36,12 +36,12 @@ export const ELECTION_BUGS: Bugs = {
       replacement: '    this.#replica.commit(this.#masterCommitted);',
       breaks: ['committed-is-final'],
       test: [
-        'core/log/apply.test.ts',
+        'server/core/log/apply.test.ts',
         'trims nothing before the logs are matched, or beyond the end of this log',
       ],
     },
   },
-  'core/recovery/best-log.ts': {
+  'server/core/recovery/best-log.ts': {
     'the longest log wins an election, regardless of its ballot': {
       text: `(ballotsCompatible(a.lastBallot, b.lastBallot) ? 0 : compareBallots(b.lastBallot, a.lastBallot)) ||
     b.length - a.length ||`,
@@ -53,12 +53,12 @@ export const ELECTION_BUGS: Bugs = {
         'trim-only-committed',
       ],
       test: [
-        'core/recovery/recovery.test.ts',
+        'server/core/recovery/recovery.test.ts',
         'is the one whose last entry has the highest epoch, however short',
       ],
     },
   },
-  'core/recovery/completeness.ts': {
+  'server/core/recovery/completeness.ts': {
     'an election requires one complete member too few': {
       text: 'const required = majorityOf(members.length);',
       replacement: 'const required = majorityOf(members.length) - 1;',
@@ -70,7 +70,7 @@ export const ELECTION_BUGS: Bugs = {
       replacement: 'if (members[0] === undefined) {',
       breaks: ['takeover-safety'],
       test: [
-        'core/recovery/completeness.test.ts',
+        'server/core/recovery/completeness.test.ts',
         'for ICC returns: this node may lack acknowledged messages',
       ],
     },
@@ -80,13 +80,13 @@ export const ELECTION_BUGS: Bugs = {
       breaks: ['takeover-safety'],
     },
   },
-  'core/node.ts': {
+  'server/core/node.ts': {
     'a member that has only promised a bootstrap campaigns': {
       text: 'return this.isComplete && this.replica.hasLog;',
       replacement: 'return this.isComplete;',
       breaks: ['takeover-safety', 'no-second-log'],
       test: [
-        'core/node-promises.test.ts',
+        'server/core/node-promises.test.ts',
         'is complete, and does not campaign until it has received the log',
       ],
     },
@@ -95,7 +95,7 @@ export const ELECTION_BUGS: Bugs = {
       replacement: 'if (request.sender !== undefined) return null;',
       breaks: ['sticky-master'],
       test: [
-        'core/node.test.ts',
+        'server/core/node.test.ts',
         'is offered to the named member, accepts only its prepare, and ends with the new master',
       ],
     },
@@ -103,13 +103,19 @@ export const ELECTION_BUGS: Bugs = {
       text: "if (!isSuccessor) this.#master?.stepDown('another master is active');",
       replacement: 'if (isSuccessor) return;',
       breaks: ['sticky-master'],
-      test: ['core/node.test.ts', 'abandons its campaign on a heartbeat or a frame from a master'],
+      test: [
+        'server/core/node.test.ts',
+        'abandons its campaign on a heartbeat or a frame from a master',
+      ],
     },
     'a heartbeat addressed to another incarnation counts as contact with the master': {
       text: 'if (isPromised && this.#isForThisIncarnation(request)) {',
       replacement: 'if (isPromised) {',
       breaks: ['stale-incarnation-ignored'],
-      test: ['core/node.test.ts', 'does not count a heartbeat for another incarnation as contact'],
+      test: [
+        'server/core/node.test.ts',
+        'does not count a heartbeat for another incarnation as contact',
+      ],
     },
     'a master keeps its role after stepping down': {
       text: `this.#master = null;
@@ -119,14 +125,14 @@ export const ELECTION_BUGS: Bugs = {
       breaks: ['acked-length-matches-acks', 'check-quorum', 'available-after-faults'],
     },
   },
-  'core/election/election-timer.ts': {
+  'server/core/election/election-timer.ts': {
     'a member with a live master considers a candidate': {
       text: 'if (known === null || isSameBallot(handover, known)) return null;',
       replacement: 'if (known === null || sender !== undefined) return null;',
       breaks: ['sticky-master'],
     },
   },
-  'core/election/quorum-check.ts': {
+  'server/core/election/quorum-check.ts': {
     'a master that has lost its majority does not step down': {
       text: 'Math.min(Math.max(sentAt, this.#tookOverAt), this.#syncedAt);',
       replacement: 'this.#syncedAt + 0 * (sentAt > 0 ? 1 : 0);',
@@ -137,7 +143,7 @@ export const ELECTION_BUGS: Bugs = {
       replacement: 'Math.max(sentAt, this.#tookOverAt);',
       breaks: ['check-quorum'],
       test: [
-        'core/node.test.ts',
+        'server/core/node.test.ts',
         'steps down when its disk hangs, without busy-waiting in the meantime',
       ],
     },
@@ -146,38 +152,38 @@ export const ELECTION_BUGS: Bugs = {
       replacement: 'return this.#syncedAt + CHECK_MS;',
       breaks: ['no-livelock'],
       test: [
-        'core/node.test.ts',
+        'server/core/node.test.ts',
         'steps down when its disk hangs, without busy-waiting in the meantime',
       ],
     },
   },
-  'core/replication/heartbeat.ts': {
+  'server/core/replication/heartbeat.ts': {
     'a heartbeat response confirms heartbeats that were sent later': {
       text: 'heartbeatId: this.#heartbeatId,',
       replacement: 'heartbeatId: this.#heartbeatId + 9,',
       breaks: ['linearizable', 'member-change-safety'],
     },
   },
-  'core/concerns/read-index.ts': {
+  'server/core/concerns/read-index.ts': {
     'a linearizable read is served without a round of heartbeats': {
       text: 'heartbeatId >= confirmedId || length > committed;',
       replacement: 'heartbeatId < 0 * confirmedId || length > committed;',
       breaks: ['linearizable'],
     },
   },
-  'core/replication/cluster.ts': {
+  'server/core/replication/cluster.ts': {
     'members that lost their disks confirm a master': {
       text: 'this.#members.filter((peer) => peer.isComplete)',
       replacement: 'this.#members',
       breaks: ['check-quorum', 'linearizable'],
     },
   },
-  'core/replication/peer.ts': {
+  'server/core/replication/peer.ts': {
     'leadership is offered to a member that is incomplete or lags': {
       text: "return this.status === 'Healthy' && this.isComplete && this.countedLength >= length;",
       replacement: "return this.status === 'Healthy' && length >= 0;",
       breaks: ['handover-target-in-sync'],
-      test: ['core/election/handover.test.ts', 'is not offered to a member that lags'],
+      test: ['server/core/election/handover.test.ts', 'is not offered to a member that lags'],
     },
     'an entry of an older epoch is committed by counting replicas': {
       text: 'return acked >= start.firstSeq - 1 && this.counts ? acked : 0;',
@@ -190,25 +196,25 @@ export const ELECTION_BUGS: Bugs = {
       ],
     },
   },
-  'core/election/handover.ts': {
+  'server/core/election/handover.ts': {
     'an offer of leadership is sent after the transfer has ended': {
       text: 'this.#master.withdrawHandover();',
       breaks: ['handover-target-in-sync'],
     },
   },
-  'core/log/replica.ts': {
+  'server/core/log/replica.ts': {
     'the idempotency keys of truncated entries survive an election': {
       text: `truncate();
     this.keys.truncate(length);`,
       replacement: 'truncate();',
       breaks: ['keys-replicated'],
       test: [
-        'core/log/replica.test.ts',
+        'server/core/log/replica.test.ts',
         'truncates entries, keys and epochs together, and counts the discarded entries',
       ],
     },
   },
-  'core/log/log.ts': {
+  'server/core/log/log.ts': {
     'an empty epoch leaves the previous epoch in the list twice': {
       text: 'if (!continuesPrevious) this.#epochs.push({ epoch, firstSeq, writer });',
       replacement:
@@ -216,7 +222,7 @@ export const ELECTION_BUGS: Bugs = {
       breaks: ['epochs-in-order'],
     },
   },
-  'core/concerns/tail-cursor.ts': {
+  'server/core/concerns/tail-cursor.ts': {
     'uncommitted entries reset a tail with read concern majority': {
       text: `const length = this.#concern === 'majority' ? visibleLength : log.length;
     const starts =
@@ -228,12 +234,12 @@ export const ELECTION_BUGS: Bugs = {
       breaks: ['committed-is-final', 'tail-matches-log'],
     },
   },
-  'replication/unreachable.ts': {
+  'server/replication/unreachable.ts': {
     'a temporary DNS failure marks the master as down': {
       text: "'EAI_NODATA',",
       replacement: "'EAI_NODATA', 'EAI_AGAIN',",
       breaks: ['sticky-master'],
-      test: ['replication/peer-rpc.test.ts', 'returns false for EAI_AGAIN'],
+      test: ['server/replication/peer-rpc.test.ts', 'returns false for EAI_AGAIN'],
     },
   },
 };

@@ -4,13 +4,13 @@
 import type { Bugs } from './mutant.ts';
 
 export const MASTER_BUGS: Bugs = {
-  'core/replication/cluster.ts': {
+  'server/core/replication/cluster.ts': {
     'one node is counted twice under two ids': {
       text: 'if (other === undefined) return null;',
       replacement: 'if (other !== peer) return null;',
       breaks: ['committed-is-final', 'write-concern-met'],
       test: [
-        'core/master-incarnations.test.ts',
+        'server/core/master-incarnations.test.ts',
         'goes back to a poll after another node responded at that address',
       ],
     },
@@ -19,12 +19,12 @@ export const MASTER_BUGS: Bugs = {
       replacement: '(this.#members[i] as Peer).countedLength',
       breaks: ['write-concern-met'],
       test: [
-        'core/master-disk.test.ts',
+        'server/core/master-disk.test.ts',
         'counts no copy toward w until the entry is durable on its own disk',
       ],
     },
   },
-  'core/replication/progress.ts': {
+  'server/core/replication/progress.ts': {
     'a restarted secondary keeps the acked length of its previous incarnation': {
       text: 'this.acked = isLogMatched ? length : 0;',
       replacement: 'this.acked = Math.max(atSend.acked, isLogMatched ? length : 0);',
@@ -41,30 +41,30 @@ export const MASTER_BUGS: Bugs = {
       breaks: ['acked-length-matches-acks'],
     },
   },
-  'core/replication/response-validation.ts': {
+  'server/core/replication/response-validation.ts': {
     'acks from an older epoch are counted': {
       text: 'if (ack.epoch !== epoch) return',
       replacement: 'if (ack.epoch > epoch) return',
       breaks: ['acked-length-matches-acks', 'write-concern-met'],
       test: [
-        'core/master.test.ts',
+        'server/core/master.test.ts',
         'with a lower epoch aborts the stream, and seq 2 is retried with backoff',
       ],
     },
   },
-  'core/replication/peer.ts': {
+  'server/core/replication/peer.ts': {
     'a Suspected secondary keeps its backoff when it responds again': {
       text: "if (statusBefore !== 'Healthy' || change === 'raised')",
       replacement: "if (statusBefore === 'Unhealthy' || change === 'raised')",
       breaks: ['replication-resumes'],
-      test: ['core/master.test.ts', 'reset the backoff of a secondary that was Suspected'],
+      test: ['server/core/master.test.ts', 'reset the backoff of a secondary that was Suspected'],
     },
     'acks from a closed stream are attributed to the current stream': {
       text: 'return this.#stream?.number === stream;',
       replacement: 'return this.#stream !== null;',
       breaks: ['acked-length-matches-acks', 'bounded'],
       test: [
-        'core/master-slow-link.test.ts',
+        'server/core/master-slow-link.test.ts',
         'gets no credit for the progress of another incarnation or an earlier stream',
       ],
     },
@@ -89,7 +89,7 @@ export const MASTER_BUGS: Bugs = {
       breaks: ['appends-need-quorum'],
     },
   },
-  'core/log/replica.ts': {
+  'server/core/log/replica.ts': {
     'the master counts its own entries before they are durable': {
       text: 'return durableLength >= this.newestEpochStart.firstSeq - 1 ? durableLength : 0;',
       replacement: 'return durableLength >= 0 ? this.log.length : 0;',
@@ -100,7 +100,7 @@ export const MASTER_BUGS: Bugs = {
       breaks: ['keys-replicated'],
     },
   },
-  'core/concerns/write-concern.ts': {
+  'server/core/concerns/write-concern.ts': {
     'a write concern is met with one node too few': {
       text: 'return seq <= (this.#lengths[w - 1] ?? 0);',
       replacement: 'return seq <= (this.#lengths[Math.max(0, w - 2)] ?? 0);',
@@ -117,14 +117,14 @@ export const MASTER_BUGS: Bugs = {
       breaks: ['write-concern-met', 'waits-complete'],
     },
   },
-  'core/concerns/wait-queue.ts': {
+  'server/core/concerns/wait-queue.ts': {
     'a waiter completes only when the next entry is acknowledged': {
       text: 'as Waiter) > limit',
       replacement: 'as Waiter) >= limit',
       breaks: ['waits-complete'],
     },
   },
-  'core/appends.ts': {
+  'server/core/appends.ts': {
     'a batch completes when its first message is acknowledged': {
       text: 'const last = seq + count - 1;',
       replacement: 'const last = seq + count - count;',
@@ -162,14 +162,14 @@ export const MASTER_BUGS: Bugs = {
       breaks: ['rejection-has-no-effect'],
     },
   },
-  'core/quorum.ts': {
+  'server/core/quorum.ts': {
     'half of the nodes count as a majority': {
       text: 'return Math.floor(nodes / 2) + 1;',
       replacement: 'return Math.ceil(nodes / 2);',
       breaks: ['receipt-is-exact', 'committed-is-final'],
     },
   },
-  'core/master.ts': {
+  'server/core/master.ts': {
     'an append with w=1 waits for an ack': {
       text: `this.#advanceCommit();
     const count = request.messages.ends.length;`,
@@ -211,20 +211,20 @@ export const MASTER_BUGS: Bugs = {
       breaks: ['waits-complete'],
     },
   },
-  'core/replication/frame-end.ts': {
+  'server/core/replication/frame-end.ts': {
     'a batch with an idempotency key is split across two frames': {
       text: 'if (runEnd === end) return end;',
       replacement: 'if (runEnd >= end) return end;',
       breaks: ['keyed-append-atomic'],
     },
   },
-  'core/replication/outgoing-stream.ts': {
+  'server/core/replication/outgoing-stream.ts': {
     'a secondary that is missing only trimmed entries is sent nothing': {
       text: 'progress.acked < start - 1 && this.next > length',
       replacement: 'start < 0 && length < 0',
       breaks: ['convergence'],
       test: [
-        'core/master-trims.test.ts',
+        'server/core/master-trims.test.ts',
         'sends an empty frame to a secondary that is missing only trimmed entries',
       ],
     },
@@ -243,18 +243,18 @@ export const MASTER_BUGS: Bugs = {
       replacement: 'return Number.POSITIVE_INFINITY;',
       breaks: ['available-after-faults', 'convergence'],
       test: [
-        'core/master-slow-link.test.ts',
+        'server/core/master-slow-link.test.ts',
         'gets no credit for the progress of another incarnation or an earlier stream',
       ],
     },
   },
-  'core/replication/retry-state.ts': {
+  'server/core/replication/retry-state.ts': {
     'a failed stream is never reopened': {
       text: 'this.retryAt = now + delayMs;',
       replacement: 'this.retryAt = now + delayMs * Number.POSITIVE_INFINITY;',
       breaks: ['available-after-faults', 'convergence'],
       test: [
-        'core/master-commit-notices.test.ts',
+        'server/core/master-commit-notices.test.ts',
         'is repeated on a new stream, which may reach a different incarnation',
       ],
     },
@@ -270,7 +270,7 @@ export const MASTER_BUGS: Bugs = {
       replacement: 'this.failures = 0;',
       breaks: ['replication-resumes'],
       test: [
-        'core/master-incarnations.test.ts',
+        'server/core/master-incarnations.test.ts',
         'triggers an immediate heartbeat for the new bootId, regardless of earlier failures',
       ],
     },
@@ -281,18 +281,18 @@ export const MASTER_BUGS: Bugs = {
       replacement: 'return random * Math.max(maxMs, baseMs * 2 ** doublings);',
       breaks: ['bounded'],
       test: [
-        'core/master-commit-notices.test.ts',
+        'server/core/master-commit-notices.test.ts',
         'is repeated on a new stream, which may reach a different incarnation',
       ],
     },
   },
-  'core/replication/failure-detector.ts': {
+  'server/core/replication/failure-detector.ts': {
     'a secondary never becomes Unhealthy': {
       text: 'this.#misses >= this.#config.unhealthyAfterMisses',
       replacement: 'this.#misses >= this.#config.unhealthyAfterMisses + 1000',
       breaks: ['appends-need-quorum'],
       test: [
-        'core/master.test.ts',
+        'server/core/master.test.ts',
         'mark a secondary Suspected after 1 miss, Unhealthy after 3, and Healthy after 1 response',
       ],
     },

@@ -2,7 +2,7 @@
 import type { Bugs } from './mutant.ts';
 
 export const MEMBERSHIP_BUGS: Bugs = {
-  'core/replication/peer.ts': {
+  'server/core/replication/peer.ts': {
     'acks from unlisted disks are counted': {
       text: 'this.#context.voters.isFixed ? this.isMember : this.isComplete;',
       replacement: 'this.isMember;',
@@ -14,21 +14,21 @@ export const MEMBERSHIP_BUGS: Bugs = {
       ],
     },
   },
-  'core/recovery/recovery.ts': {
+  'server/core/recovery/recovery.ts': {
     'unlisted disks vote': {
       text: 'this.#voters.isComplete(id, claim);',
       replacement: 'id !== this.#config.nodeId || this.#voters.isComplete(id, claim);',
       breaks: ['takeover-safety'],
     },
   },
-  'core/election/listed-voters.ts': {
+  'server/core/election/listed-voters.ts': {
     'a new master does not rewrite the member list': {
       text: 'return this.#membership.write({ logId, epoch, writer, version: 0, members });',
       replacement: 'return members.length > 0;',
       breaks: ['member-change-safety'],
     },
   },
-  'core/recovery/completeness.ts': {
+  'server/core/recovery/completeness.ts': {
     'fewer than a majority of the members elect a master': {
       text: 'const required = majorityOf(members.length); if (members[0]',
       replacement:
@@ -36,7 +36,7 @@ export const MEMBERSHIP_BUGS: Bugs = {
       breaks: ['takeover-safety'],
     },
   },
-  'core/election/member-changes.ts': {
+  'server/core/election/member-changes.ts': {
     'the member list changes before a majority has the previous list': {
       text: 'if (!isListReplicated) return false;',
       breaks: ['member-change-safety'],
@@ -46,7 +46,7 @@ export const MEMBERSHIP_BUGS: Bugs = {
       replacement: 'if (hasLegacyMember(this.#cluster)) return false;',
       breaks: ['member-change-safety'],
       test: [
-        'core/membership-changes.test.ts',
+        'server/core/membership-changes.test.ts',
         'waits until a majority of the current members has all committed entries',
       ],
     },
@@ -62,7 +62,7 @@ export const MEMBERSHIP_BUGS: Bugs = {
       replacement: 'return proposal !== null; }); if (!members) return false;',
       breaks: ['member-list-has-quorum'],
       test: [
-        'core/master-elections.test.ts',
+        'server/core/master-elections.test.ts',
         'gets no voter slot until it has all committed entries',
       ],
     },
@@ -74,13 +74,13 @@ export const MEMBERSHIP_BUGS: Bugs = {
       breaks: ['member-list-has-quorum'],
     },
   },
-  'core/replication/cluster.ts': {
+  'server/core/replication/cluster.ts': {
     'read replicas count toward the quorum': {
       text: '1 + this.#members.filter((peer) => peer.isAvailable)',
       replacement: '1 + this.peers.filter((peer) => peer.isAvailable)',
       breaks: ['appends-need-quorum'],
       test: [
-        'core/membership-changes.test.ts',
+        'server/core/membership-changes.test.ts',
         'receives the log but counts toward neither w nor the quorum',
       ],
     },
@@ -90,7 +90,7 @@ export const MEMBERSHIP_BUGS: Bugs = {
       breaks: ['member-change-safety'],
     },
   },
-  'core/election/membership.ts': {
+  'server/core/election/membership.ts': {
     'a new disk gets the identity of the lost disk': {
       text: 'if (mayBeFirst && this.#replica.isComplete) return firstDisk(id);',
       replacement: 'if (mayBeFirst) return firstDisk(id);',
@@ -102,7 +102,7 @@ export const MEMBERSHIP_BUGS: Bugs = {
       ],
     },
   },
-  'core/node.ts': {
+  'server/core/node.ts': {
     'a member is ready before its new disk is in the member list': {
       text: 'this.#membership?.isListed === true && !this.isComplete,',
       replacement: 'false,',
@@ -119,7 +119,7 @@ export const MEMBERSHIP_BUGS: Bugs = {
       ],
     },
   },
-  'core/master.ts': {
+  'server/core/master.ts': {
     'the write concern tracker is not resized after a membership change': {
       text: 'this.#tracker.resize(this.nodes);',
       breaks: [
@@ -131,7 +131,7 @@ export const MEMBERSHIP_BUGS: Bugs = {
         'available-after-faults',
       ],
       test: [
-        'core/membership-changes.test.ts',
+        'server/core/membership-changes.test.ts',
         'times out a wait whose w now exceeds the cluster size',
       ],
     },

@@ -5,7 +5,7 @@ const IS_FINISHED = 'A message is `finished` only if the consumer will not deliv
 const IS_CONFIRMED = 'No failover contradicts the status of a message';
 
 export const MESSAGE_STATUS_BUGS: FeatureBugs = {
-  'src/lib/consumers/message-status.ts': {
+  'src/lib/server/consumers/message-status.ts': {
     'message status: a blocked message that the cursor has passed is finished': {
       text: 'openSeq < seq)',
       replacement: 'openSeq < seq && seq >= state.next)',
@@ -17,7 +17,7 @@ export const MESSAGE_STATUS_BUGS: FeatureBugs = {
       guarantee: IS_FINISHED,
     },
   },
-  'src/lib/consumers/access.ts': {
+  'src/lib/server/consumers/access.ts': {
     'message status: an ack counts before a majority has it': {
       text: 'awaitMajority(master, now, collect); const wait',
       replacement: 'collect(null); const wait',

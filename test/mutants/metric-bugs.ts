@@ -2,7 +2,7 @@
 import type { FeatureBugs } from './mutant.ts';
 
 export const METRIC_BUGS: FeatureBugs = {
-  'src/lib/runtime/metrics/consumer-metrics.ts': {
+  'src/lib/server/runtime/metrics/consumer-metrics.ts': {
     'metrics: the age of the last pull is always 0': {
       text: '({ lastPullAgoMs }) => toSeconds(lastPullAgoMs)',
       replacement: '() => 0',
@@ -14,7 +14,7 @@ export const METRIC_BUGS: FeatureBugs = {
       guarantee: 'The ages of a consumer are in seconds',
     },
   },
-  'src/lib/consumers/oldest-unfinished.ts': {
+  'src/lib/server/consumers/oldest-unfinished.ts': {
     'metrics: the least used retention limit counts': {
       text: 'Math.max(...shares)',
       replacement: 'Math.min(...shares)',
@@ -31,21 +31,21 @@ export const METRIC_BUGS: FeatureBugs = {
       guarantee: 'A wait within `delayMs` raises no alert',
     },
   },
-  'src/lib/core/role.ts': {
+  'src/lib/server/core/role.ts': {
     'metrics: the size is always 0': {
       text: 'return this.replica.bytes;',
       replacement: 'return 0;',
       guarantee: 'An alert fires before the log is full',
     },
   },
-  'src/lib/runtime/disk/disk-gauge.ts': {
+  'src/lib/server/runtime/disk/disk-gauge.ts': {
     'metrics: the disk is always empty': {
       text: 'freeBytes: bavail * blockBytes',
       replacement: 'freeBytes: blocks * blockBytes',
       guarantee: 'A metric shows the free space of the disk',
     },
   },
-  'src/lib/core/log-limit.ts': {
+  'src/lib/server/core/log-limit.ts': {
     'metrics: a log is full only beyond its limit': {
       text: 'return bytes + neededBytes > bytesMax;',
       replacement: 'return bytes > bytesMax;',

@@ -2,18 +2,18 @@
 import type { Bugs } from './mutant.ts';
 
 export const PLACEMENT_BUGS: Bugs = {
-  'core/placement.ts': {
+  'server/core/placement.ts': {
     'placement: a reused key waits for the commit only at majority': {
       text: 'nodesRequired(this.#request.w, nodes) >= majorityOf(nodes)',
       replacement: "this.#request.w === 'majority'",
       breaks: ['rejection-is-final'],
-      test: ['core/placement.test.ts', 'waits for the commit of the original at w=all'],
+      test: ['server/core/placement.test.ts', 'waits for the commit of the original at w=all'],
     },
     'placement: a reused key does not wait for the commit at a number of nodes': {
       text: 'return nodesRequired(this.#request.w, nodes) >=',
       replacement: "return typeof this.#request.w !== 'number' && nodes >=",
       breaks: ['rejection-is-final'],
-      test: ['core/placement.test.ts', 'waits for the commit of the original at w=2'],
+      test: ['server/core/placement.test.ts', 'waits for the commit of the original at w=2'],
     },
     'placement: a conflict does not wait for the commit of its match': {
       text: "return members !== null && outcome.problem === 'conflict' && outcome.reason === 'match';",
@@ -35,7 +35,7 @@ export const PLACEMENT_BUGS: Bugs = {
       replacement: 'rejection',
       breaks: ['rejection-is-final'],
       test: [
-        'core/placement.test.ts',
+        'server/core/placement.test.ts',
         'holds back only those rejections of a bulk append until the check ends',
       ],
     },
@@ -47,13 +47,16 @@ export const PLACEMENT_BUGS: Bugs = {
     'placement: a condition ignores the earlier appends of its request': {
       text: 'if (mayConflictWithin(conditions, messages.tags)) return false;',
       breaks: ['condition-holds'],
-      test: ['core/placement.test.ts', 'checks each condition against the appends before it'],
+      test: [
+        'server/core/placement.test.ts',
+        'checks each condition against the appends before it',
+      ],
     },
     'placement: one condition raises the write concern of the whole request': {
       text: 'if (mayRaiseSome && conditions.includes(null)) return false;',
       breaks: ['receipt-is-exact'],
       test: [
-        'core/placement.test.ts',
+        'server/core/placement.test.ts',
         'is placed one by one if an elected master may raise the write concern of only some',
       ],
     },
@@ -61,7 +64,10 @@ export const PLACEMENT_BUGS: Bugs = {
       text: "['log-full', 'conflict', 'input-expired', 'old-member']",
       replacement: "['log-full', 'input-expired', 'old-member']",
       breaks: ['appends-are-independent', 'rejection-is-final', 'convergence'],
-      test: ['core/placement.test.ts', 'stores the other appends if one conflicts with the log'],
+      test: [
+        'server/core/placement.test.ts',
+        'stores the other appends if one conflicts with the log',
+      ],
     },
     'placement: any rejection of the first append rejects the whole request': {
       text: 'at === 0 && ABOUT_NODE.includes(outcome.problem)',
@@ -81,7 +87,7 @@ export const PLACEMENT_BUGS: Bugs = {
       text: 'if (this.#lacksPredecessor(lookup)) return OUT_OF_ORDER;',
       breaks: ['appends-in-order'],
       test: [
-        'core/placement.test.ts',
+        'server/core/placement.test.ts',
         'gives each append its own result, with the originals in memory',
       ],
     },
@@ -89,13 +95,13 @@ export const PLACEMENT_BUGS: Bugs = {
       text: 'needsKey ? this.#client.newKey() : null',
       replacement: 'null',
       breaks: ['keyed-append-atomic'],
-      test: ['core/placement.test.ts', 'gets a key if it is a conditional batch'],
+      test: ['server/core/placement.test.ts', 'gets a key if it is a conditional batch'],
     },
     'placement: a generated key is searched on disk': {
       text: 'keys === null ? KNOWN_TO_BE_NEW : pickResolved(lookup, 0)',
       replacement: 'pickResolved(lookup, 0)',
       breaks: ['bounded-work'],
-      test: ['core/placement.test.ts', 'does not search the disk for that generated key'],
+      test: ['server/core/placement.test.ts', 'does not search the disk for that generated key'],
     },
     'placement: an unmet precondition is ignored': {
       text: 'if (isPreconditionMet === false) expectedLength = IMPOSSIBLE_LENGTH;',
@@ -115,7 +121,7 @@ export const PLACEMENT_BUGS: Bugs = {
       replacement: 'this.#host.await(accepted.seq,',
       breaks: ['write-concern-met'],
       test: [
-        'core/placement.test.ts',
+        'server/core/placement.test.ts',
         'acknowledges a group only when its last append is replicated',
       ],
     },
@@ -124,7 +130,7 @@ export const PLACEMENT_BUGS: Bugs = {
       replacement: 'requested',
       breaks: ['receipt-is-exact', 'write-concern-met', 'waits-complete'],
       test: [
-        'core/placement.test.ts',
+        'server/core/placement.test.ts',
         'waits for the write concern to which the master has raised a group',
       ],
     },
@@ -133,7 +139,7 @@ export const PLACEMENT_BUGS: Bugs = {
       replacement: 'host.now()',
       breaks: ['waits-complete'],
       test: [
-        'core/placement.test.ts',
+        'server/core/placement.test.ts',
         'at the waiter limit, rejects only a duplicate or an append that is not stored',
       ],
     },
@@ -142,12 +148,12 @@ export const PLACEMENT_BUGS: Bugs = {
       replacement: "outcome.problem === 'overloaded'",
       breaks: ['rejection-has-no-effect'],
       test: [
-        'core/placement.test.ts',
+        'server/core/placement.test.ts',
         'at the waiter limit, rejects only a duplicate or an append that is not stored',
       ],
     },
   },
-  'core/append-queue.ts': {
+  'server/core/append-queue.ts': {
     'placement: a pipelined append overtakes a search': {
       text: "earlier || this.#host.core.isHandingOver ? 'more'",
       replacement: "this.#host.core.isHandingOver ? 'more'",
@@ -158,7 +164,7 @@ export const PLACEMENT_BUGS: Bugs = {
       replacement: 'return false;',
       breaks: ['appends-in-order'],
       test: [
-        'core/append-queue.test.ts',
+        'server/core/append-queue.test.ts',
         'wait behind a leadership check until that request is placed',
       ],
     },

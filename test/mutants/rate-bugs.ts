@@ -2,7 +2,7 @@
 import type { Bugs } from './mutant.ts';
 
 export const RATE_BUGS: Bugs = {
-  'consumers/rate-limits.ts': {
+  'server/consumers/rate-limits.ts': {
     'rates: idle time is saved up': {
       text: 'findNextSlot(this.#lastSlot, maxPerMinute), now - SLACK_MS)',
       replacement: 'findNextSlot(this.#lastSlot, maxPerMinute), now - 1000)',
@@ -28,7 +28,7 @@ export const RATE_BUGS: Bugs = {
       breaks: ['new-master-waits'],
     },
   },
-  'consumers/consumer.ts': {
+  'server/consumers/consumer.ts': {
     'rates: a retry is not counted': {
       text: 'this.rates.record(key, now);',
       replacement: 'if (attempt === 1) this.rates.record(key, now);',
@@ -47,10 +47,13 @@ export const RATE_BUGS: Bugs = {
     'rates: a raised limit does not apply to the keys that wait': {
       text: 'this.#ready.release(now, Number.POSITIVE_INFINITY);',
       breaks: ['polls-wake'],
-      test: ['consumers/rate-limits.test.ts', 'applies a raised limit to the keys that wait'],
+      test: [
+        'server/consumers/rate-limits.test.ts',
+        'applies a raised limit to the keys that wait',
+      ],
     },
   },
-  'consumers/ready-lag.ts': {
+  'server/consumers/ready-lag.ts': {
     'status: a blocked message counts as ready': {
       text: 'return Number.POSITIVE_INFINITY',
       replacement: 'return Number.NEGATIVE_INFINITY',
@@ -65,7 +68,7 @@ export const RATE_BUGS: Bugs = {
       text: 'Math.min(waitMs, sinceSlotMs)',
       replacement: 'waitMs',
       breaks: ['ready-lag-is-exact'],
-      test: ['consumers/worker-status.test.ts', "is 0 during a wait for the key's rate"],
+      test: ['server/consumers/worker-status.test.ts', "is 0 during a wait for the key's rate"],
     },
     'status: the lag grows during a pause': {
       text: '!state.paused && !isStopped',
@@ -73,12 +76,12 @@ export const RATE_BUGS: Bugs = {
       breaks: ['ready-lag-is-exact'],
     },
   },
-  'consumers/pull.ts': {
+  'server/consumers/pull.ts': {
     'status: an abandoned long poll counts as a worker forever': {
       text: 'this.#consumer.activity.end(this, now);',
       breaks: ['last-pull-is-exact'],
       test: [
-        'consumers/worker-status.test.ts',
+        'server/consumers/worker-status.test.ts',
         'is 0 while a long poll waits, and counts from its undo',
       ],
     },

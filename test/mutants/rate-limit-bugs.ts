@@ -2,7 +2,7 @@
 import type { FeatureBugs } from './mutant.ts';
 
 export const RATE_LIMIT_BUGS: FeatureBugs = {
-  'src/lib/consumers/rate-limits.ts': {
+  'src/lib/server/consumers/rate-limits.ts': {
     'rate limit: the rate is tenfold': {
       text: '60_000 / perMinute',
       replacement: '6000 / perMinute',
@@ -39,7 +39,7 @@ export const RATE_LIMIT_BUGS: FeatureBugs = {
       guarantee: 'A new master waits for one interval',
     },
   },
-  'src/lib/consumers/consumer.ts': {
+  'src/lib/server/consumers/consumer.ts': {
     'rate limit: a change does not end the current wait': {
       text: 'this.rates.cancelWait();',
       guarantee: 'A changed limit applies at once',

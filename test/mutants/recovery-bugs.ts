@@ -2,12 +2,12 @@
 import type { Bugs } from './mutant.ts';
 
 export const RECOVERY_BUGS: Bugs = {
-  'core/recovery/best-log.ts': {
+  'server/core/recovery/best-log.ts': {
     'recovery picks the longest log, regardless of its ballot': {
       text: '(ballotsCompatible(a.lastBallot, b.lastBallot) ? 0 : compareBallots(b.lastBallot, a.lastBallot)) ||',
       breaks: ['no-data-loss', 'best-log-wins'],
       test: [
-        'core/recovery/recovery.test.ts',
+        'server/core/recovery/recovery.test.ts',
         'is the one whose last entry has the highest epoch, however short',
       ],
     },
@@ -29,7 +29,7 @@ export const RECOVERY_BUGS: Bugs = {
       text: 'logs.find((offered) => hasCompleteQuorum(offered.logId)) ??',
       breaks: ['majority-writes-survive', 'takeover-liveness'],
       test: [
-        'core/recovery/recovery.test.ts',
+        'server/core/recovery/recovery.test.ts',
         'is the one with a complete quorum, even if another log has a higher epoch',
       ],
     },
@@ -39,7 +39,7 @@ export const RECOVERY_BUGS: Bugs = {
       breaks: ['no-data-loss'],
     },
   },
-  'core/recovery/recovery.ts': {
+  'server/core/recovery/recovery.ts': {
     'recovery always keeps the local log': {
       text: 'planFetches(this.#replica, this.#responses, this.#best)',
       replacement: '[]',
@@ -55,7 +55,7 @@ export const RECOVERY_BUGS: Bugs = {
       replacement: 'let seen = NO_BALLOT;',
       breaks: ['epoch-is-new'],
       test: [
-        'core/recovery/recovery-promises.test.ts',
+        'server/core/recovery/recovery-promises.test.ts',
         'blocks recovery if it times out between poll and promise, but not if it goes down',
       ],
     },
@@ -84,7 +84,10 @@ export const RECOVERY_BUGS: Bugs = {
     'a superseded candidate continues its recovery': {
       text: '        isSuperseded = true;',
       breaks: ['takeover-safety'],
-      test: ['core/recovery/recovery.test.ts', 'yields to a master that prepares a higher epoch'],
+      test: [
+        'server/core/recovery/recovery.test.ts',
+        'yields to a master that prepares a higher epoch',
+      ],
     },
     'a secondary that ignored the prepare counts as a promise': {
       text: 'this.#polled.get(secondary)?.bootId || ignoredPrepare(response, prepare)',
@@ -107,7 +110,7 @@ export const RECOVERY_BUGS: Bugs = {
       replacement: 'return true;',
       breaks: ['promise-before-prepare'],
       test: [
-        'core/recovery/recovery-promises.test.ts',
+        'server/core/recovery/recovery-promises.test.ts',
         'must be on disk before any prepare is sent, with a log',
       ],
     },
@@ -128,7 +131,7 @@ export const RECOVERY_BUGS: Bugs = {
       replacement: 'return null;',
       breaks: ['fetched-log-verified'],
       test: [
-        'core/recovery/recovery-promises.test.ts',
+        'server/core/recovery/recovery-promises.test.ts',
         'is rejected if it has promised a newer epoch',
       ],
     },
@@ -151,7 +154,7 @@ export const RECOVERY_BUGS: Bugs = {
       breaks: ['available-after-faults'],
     },
   },
-  'core/recovery/completeness.ts': {
+  'server/core/recovery/completeness.ts': {
     'recovery proceeds with any set of responders': {
       text: "if (!needsQuorum) return { rule: 'whoever-answers' };",
       replacement: "if (!needsQuorum || nodes > 0) return { rule: 'whoever-answers' };",
@@ -162,24 +165,24 @@ export const RECOVERY_BUGS: Bugs = {
       replacement: 'member.isComplete);',
       breaks: ['takeover-safety'],
       test: [
-        'core/recovery/completeness.test.ts',
+        'server/core/recovery/completeness.test.ts',
         'matches a model that enumerates every majority, for all clusters of up to 4 nodes',
       ],
     },
   },
-  'core/ballot.ts': {
+  'server/core/ballot.ts': {
     'the epoch is not incremented': {
       text: 'epoch: seen.epoch + 1, writer',
       replacement: 'epoch: Math.max(1, seen.epoch), writer',
       breaks: ['epoch-is-new'],
     },
   },
-  'replication/unreachable.ts': {
+  'server/replication/unreachable.ts': {
     'a temporary DNS failure marks a secondary as down': {
       text: "'EAI_NODATA',",
       replacement: "'EAI_NODATA', 'EAI_AGAIN',",
       breaks: ['takeover-safety'],
-      test: ['replication/peer-rpc.test.ts', 'returns false for EAI_AGAIN'],
+      test: ['server/replication/peer-rpc.test.ts', 'returns false for EAI_AGAIN'],
     },
   },
 };

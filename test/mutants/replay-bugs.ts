@@ -2,13 +2,13 @@
 import type { Bugs } from './mutant.ts';
 
 export const REPLAY_BUGS: Bugs = {
-  'consumers/state.ts': {
+  'server/consumers/state.ts': {
     'replays: a superseded delivery costs an attempt': {
       text: 'attempts: message.attempts - 1,',
       breaks: ['unfinished-are-kept'],
     },
   },
-  'consumers/replay.ts': {
+  'server/consumers/replay.ts': {
     'replays: a replay forgets the open messages before its target': {
       text: 'if (seq >= from) continue;',
       replacement: 'continue;',
@@ -60,20 +60,20 @@ export const REPLAY_BUGS: Bugs = {
       breaks: ['keys-identify-messages', 'exactly-once-results'],
     },
   },
-  'consumers/cursor.ts': {
+  'server/consumers/cursor.ts': {
     'replays: a count moves a paused consumer past the matches of its earlier filter': {
       text: '!state.paused && this.seek',
       replacement: 'this.seek',
       breaks: ['correction-loses-nothing'],
     },
   },
-  'consumers/order-keys.ts': {
+  'server/consumers/order-keys.ts': {
     'replays: an ack under a wrong filter drops the later messages of its key': {
       text: 'const earlier = this.#findEarlierMatch(key, log);',
       replacement: 'const earlier = undefined;',
       breaks: ['correction-loses-nothing'],
       test: [
-        'consumers/paused-filter.test.ts',
+        'server/consumers/paused-filter.test.ts',
         'keeps the order of a key whose messages match either filter',
       ],
     },
@@ -84,7 +84,7 @@ export const REPLAY_BUGS: Bugs = {
       breaks: ['keys-in-order'],
     },
   },
-  'consumers/coordinator.ts': {
+  'server/consumers/coordinator.ts': {
     'replays: a retried replay is applied again': {
       text: 'if (repeat !== null)',
       replacement: "if (repeat === 'reused')",
@@ -105,32 +105,32 @@ export const REPLAY_BUGS: Bugs = {
       breaks: ['matches-are-delivered'],
     },
   },
-  'consumers/commands.ts': {
+  'server/consumers/commands.ts': {
     'replays: a retry ignores its tags': {
       text: '.filter(isCandidate), filter)',
       replacement: '.filter(isCandidate), null)',
       breaks: ['retry-is-exact'],
     },
   },
-  'consumers/consumer.ts': {
+  'server/consumers/consumer.ts': {
     'replays: the retry of a delayed message restarts its attempts': {
       text: 'if (message?.status !== DELAYED) continue;',
       replacement: 'if (message?.status !== DELAYED) continue; message.attempts = 0;',
       breaks: ['retry-is-exact'],
     },
   },
-  'consumers/retention.ts': {
+  'server/consumers/retention.ts': {
     'replays: retention moves a paused holder past the matches of its earlier filter': {
       text: 'if (state.tagsAtPause === undefined) cursor.seek',
       replacement: 'cursor.seek',
       breaks: ['correction-loses-nothing'],
       test: [
-        'consumers/paused-filter.test.ts',
+        'server/consumers/paused-filter.test.ts',
         'keeps the backlog after several mistakes and a restart',
       ],
     },
   },
-  'core/result-input.ts': {
+  'server/core/result-input.ts': {
     'replays: the result of a trimmed input is appended again': {
       text: 'seq !== null && seq < start',
       replacement: 'false',
@@ -145,16 +145,19 @@ export const REPLAY_BUGS: Bugs = {
       text: 'inputs.logId !== logId',
       replacement: 'false',
       breaks: ['results-follow-inputs'],
-      test: ['core/placement.test.ts', 'are rejected by another log, once its master is confirmed'],
+      test: [
+        'server/core/placement.test.ts',
+        'are rejected by another log, once its master is confirmed',
+      ],
     },
   },
-  'consumers/preview.ts': {
+  'server/consumers/preview.ts': {
     'replays: the preview of one key omits its delivered open message': {
       text: '+ Number(wasDelivered(open))',
       breaks: ['preview-is-exact'],
     },
   },
-  'consumers/pending.ts': {
+  'server/consumers/pending.ts': {
     'replays: an open message is also listed as blocked': {
       text: 'blocker.seq + 1',
       replacement: 'blocker.seq',

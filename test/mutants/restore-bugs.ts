@@ -30,13 +30,13 @@ export const RESTORE_BUGS: FeatureBugs = {
       guarantee: 'A restore rejects a damaged backup, and a directory that is not empty',
     },
   },
-  'src/lib/storage/storage.ts': {
+  'src/lib/server/storage/storage.ts': {
     'restore: a node ignores the markers of an unfinished restore': {
       text: 'assertFinishedRestore(directory); assertFinishedBackup(directory);',
       guarantee: 'No node opens an unfinished restore, which can be run again',
     },
   },
-  'src/lib/replication/backup-rules.ts': {
+  'src/lib/server/replication/backup-rules.ts': {
     'restore: the generation only increases by one': {
       text: 'state.generation = generation;',
       replacement: 'state.generation += 1;',
@@ -52,14 +52,14 @@ export const RESTORE_BUGS: FeatureBugs = {
       guarantee: 'Consumers deliver the new messages that take the seqs of lost messages',
     },
   },
-  'src/lib/core/result-input.ts': {
+  'src/lib/server/core/result-input.ts': {
     'restore: a result of the old log is appended': {
       text: 'inputs.logId !== logId',
       replacement: 'false',
       guarantee: 'The result of a job of the old log is rejected',
     },
   },
-  'src/lib/core/log/log-position.ts': {
+  'src/lib/server/core/log/log-position.ts': {
     'restore: a position of the old log is accepted': {
       text: 'digests.log(log.logId) !== position.log',
       replacement: 'false',

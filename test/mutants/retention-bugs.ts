@@ -4,7 +4,7 @@
 import type { Bugs } from './mutant.ts';
 
 export const RETENTION_BUGS: Bugs = {
-  'core/retention.ts': {
+  'server/core/retention.ts': {
     'retention trims uncommitted entries': {
       text: 'Math.min(wanted, committed + 1, this.#firstNeededBy(secondaries, now))',
       replacement: 'wanted',
@@ -16,7 +16,7 @@ export const RETENTION_BUGS: Bugs = {
       breaks: ['trim-only-committed'],
     },
   },
-  'core/log/replica.ts': {
+  'server/core/log/replica.ts': {
     "a log that ends before the master's log starts is kept": {
       text: 'if (length < from - 1) return null;',
       replacement: 'if (length < from - 1) return length;',
@@ -32,7 +32,7 @@ export const RETENTION_BUGS: Bugs = {
 
 /** Bugs in trims of a log that has consumers. */
 export const CONSUMER_TRIM_BUGS: Bugs = {
-  'consumers/trim-gate.ts': {
+  'server/consumers/trim-gate.ts': {
     'trims: a consumer skips messages that another consumer holds': {
       text: 'const start = Math.min(wanted, this.#replica.table.heldFrom);',
       replacement: 'const start = wanted;',
@@ -46,44 +46,47 @@ export const CONSUMER_TRIM_BUGS: Bugs = {
     'trims: a checkpoint stays valid after a consumer is created': {
       text: 'this.#safeStart = 1;',
       breaks: ['holds-are-kept', 'progress-outlives-trim', 'crash'],
-      test: ['consumers/trim-gate.test.ts', 'does not cover a consumer that is created later'],
+      test: [
+        'server/consumers/trim-gate.test.ts',
+        'does not cover a consumer that is created later',
+      ],
     },
   },
-  'consumers/table.ts': {
+  'server/consumers/table.ts': {
     'trims: a secondary acknowledges a checkpoint without saving it': {
       text: 'const mustSave = checkpoint > count;',
       replacement: 'const mustSave = false;',
       breaks: ['progress-outlives-trim'],
       test: [
-        'consumers/trim-gate.test.ts',
+        'server/consumers/trim-gate.test.ts',
         'is saved once by a secondary that reaches it with a delta',
       ],
     },
   },
-  'core/recovery/recovery.ts': {
+  'server/core/recovery/recovery.ts': {
     'trims: a member that has trimmed held messages is elected': {
       text: 'if (voter === undefined) return false;',
       replacement: 'return false;',
       breaks: ['holds-are-kept'],
-      test: ['core/recovery/held-messages.test.ts', 'sends no prepare if a voter has them'],
+      test: ['server/core/recovery/held-messages.test.ts', 'sends no prepare if a voter has them'],
     },
     "trims: a new master adopts a former master's trim of held messages": {
       text: 'Math.min(Math.max(1, ...starts), this.#replica.table.neededFrom)',
       replacement: 'Math.max(1, ...starts)',
       breaks: ['holds-are-kept'],
       test: [
-        'core/recovery/held-messages.test.ts',
+        'server/core/recovery/held-messages.test.ts',
         'first fetches the held messages from a node that has them',
       ],
     },
   },
-  'core/log/apply.ts': {
+  'server/core/log/apply.ts': {
     'trims: a candidate trims held messages when it fetches from a former master': {
       text: 'Math.max(this.#masterStart, allowed)',
       replacement: 'Math.max(this.#masterStart, start)',
       breaks: ['holds-are-kept'],
       test: [
-        'core/recovery/held-messages.test.ts',
+        'server/core/recovery/held-messages.test.ts',
         'first fetches the held messages from a node that has them',
       ],
     },

@@ -2,7 +2,7 @@
 import type { Bugs } from './mutant.ts';
 
 export const SECONDARY_BUGS: Bugs = {
-  'core/secondary.ts': {
+  'server/core/secondary.ts': {
     'a secondary acks a frame before applying it': {
       text: 'let rejection: Rejection | null;',
       replacement: `const early = frame.from + frame.messages.ends.length - 1;
@@ -47,13 +47,13 @@ export const SECONDARY_BUGS: Bugs = {
       breaks: ['available-after-faults'],
     },
   },
-  'core/log/replica.ts': {
+  'server/core/log/replica.ts': {
     'the durable length includes entries that are not synced yet': {
       text: 'return Math.min(this.log.length, this.#journal.durableLength);',
       replacement: 'return this.log.length;',
       breaks: ['visible-entries-durable'],
       test: [
-        'core/log/replica.test.ts',
+        'server/core/log/replica.test.ts',
         'counts no entries until everything before its newest epoch is durable',
       ],
     },
@@ -61,7 +61,7 @@ export const SECONDARY_BUGS: Bugs = {
       text: 'this.keys.truncate(length);',
       breaks: ['keys-replicated'],
       test: [
-        'core/log/replica.test.ts',
+        'server/core/log/replica.test.ts',
         'truncates entries, keys and epochs together, and counts the discarded entries',
       ],
     },
@@ -78,17 +78,17 @@ export const SECONDARY_BUGS: Bugs = {
       text: 'if (!this.#journal.append(this.log, messages, ballot, keys, later)) return false;',
       replacement: 'this.#journal.append(this.log, messages, ballot, keys, later);',
       breaks: ['convergence', 'available-after-faults'],
-      test: ['core/log/replica.test.ts', 'changes nothing when the disk is full'],
+      test: ['server/core/log/replica.test.ts', 'changes nothing when the disk is full'],
     },
   },
-  'core/log/apply.ts': {
+  'server/core/log/apply.ts': {
     'frames with a stale ballot are accepted': {
       text: `if (!isCurrentBallot && compareBallots(frame, ballot) < 0) {
       return { kind: 'rejected', problem: 'stale-epoch', epoch: ballot.epoch };
     }`,
       breaks: ['ack-matches-log', 'acked-length-matches-acks', 'truncate-only-conflicts'],
       test: [
-        'core/log/apply-completeness.test.ts',
+        'server/core/log/apply-completeness.test.ts',
         'is rejected with stale-epoch if it is from an older master',
       ],
     },
@@ -97,7 +97,7 @@ export const SECONDARY_BUGS: Bugs = {
       replacement: 'compareBallots(frame, ballot) < -1',
       breaks: ['ack-matches-log', 'acked-length-matches-acks', 'truncate-only-conflicts'],
       test: [
-        'core/log/apply-completeness.test.ts',
+        'server/core/log/apply-completeness.test.ts',
         'is rejected with stale-epoch if it is from an older master',
       ],
     },
@@ -111,7 +111,7 @@ export const SECONDARY_BUGS: Bugs = {
       replacement: 'if (logId === undefined && isBound) {',
       breaks: ['no-second-log'],
       test: [
-        'core/log/apply-completeness.test.ts',
+        'server/core/log/apply-completeness.test.ts',
         'is rejected with log-mismatch if it has no bootId',
       ],
     },
@@ -125,7 +125,7 @@ export const SECONDARY_BUGS: Bugs = {
       replacement: "if (frame.writer !== '' && !isCompared) {",
       breaks: ['total-order'],
       test: [
-        'core/log/apply.test.ts',
+        'server/core/log/apply.test.ts',
         'rejects an out-of-order part, and still accepts the whole list',
       ],
     },
@@ -139,7 +139,7 @@ export const SECONDARY_BUGS: Bugs = {
       replacement: 'if (seq === 0) return',
       breaks: ['total-order'],
       test: [
-        'core/log/apply.test.ts',
+        'server/core/log/apply.test.ts',
         'that conflicts before the truncation point: diverged {"seq":2,"length":4}',
       ],
     },
@@ -155,7 +155,7 @@ export const SECONDARY_BUGS: Bugs = {
       this.#holdBackFrame(frame);`,
       breaks: ['no-livelock'],
       test: [
-        'core/log/apply.test.ts',
+        'server/core/log/apply.test.ts',
         'starts an epoch without an entry once all entries before it are present',
       ],
     },
@@ -169,7 +169,7 @@ export const SECONDARY_BUGS: Bugs = {
       replacement: 'for (let seq = from; message !== undefined && run.length === 0; message',
       breaks: ['keyed-append-atomic'],
       test: [
-        'core/log/apply.test.ts',
+        'server/core/log/apply.test.ts',
         'that spans many epochs is written atomically, together with the buffered entries',
       ],
     },
@@ -182,19 +182,19 @@ export const SECONDARY_BUGS: Bugs = {
       text: 'if (shared >= length) return true;',
       replacement: 'if (shared >= 0) return true;',
       breaks: ['ack-matches-log'],
-      test: ['core/log/apply.test.ts', 'that replaces truncated entries: abCDE'],
+      test: ['server/core/log/apply.test.ts', 'that replaces truncated entries: abCDE'],
     },
     'truncation removes one entry too few': {
       text: 'this.#replica.truncate(shared)',
       replacement: 'this.#replica.truncate(shared + 1)',
       breaks: ['ack-matches-log'],
-      test: ['core/log/apply.test.ts', 'that replaces truncated entries: abCDE'],
+      test: ['server/core/log/apply.test.ts', 'that replaces truncated entries: abCDE'],
     },
     'truncation removes one entry too many': {
       text: 'this.#replica.truncate(shared)',
       replacement: 'this.#replica.truncate(Math.max(0, shared - 1))',
       breaks: ['truncate-only-conflicts'],
-      test: ['core/log/apply.test.ts', 'beyond the truncation point: ab+4+5'],
+      test: ['server/core/log/apply.test.ts', 'beyond the truncation point: ab+4+5'],
     },
     'the idempotency keys in a frame are dropped': {
       text: 'const local = keys.filter(([seq]) => seq >= first);',
@@ -217,30 +217,30 @@ export const SECONDARY_BUGS: Bugs = {
       breaks: ['epochs-in-order'],
     },
   },
-  'core/ballot.ts': {
+  'server/core/ballot.ts': {
     'two ballots with the same epoch compare as equal': {
       text: 'return a.writer < b.writer ? -1 : 1;',
       replacement: 'return 0;',
       breaks: ['takeover-safety'],
       test: [
-        'core/ballot.test.ts',
+        'server/core/ballot.test.ts',
         'orders by epoch, then by writer, with an unnamed writer first',
       ],
     },
   },
-  'core/log/hold-back.ts': {
+  'server/core/log/hold-back.ts': {
     'the hold-back buffer is unbounded': {
       text: 'return to <= length + BUFFERED_MESSAGES_MAX && this.#bytes + bytes <= BUFFERED_BYTES_MAX;',
       replacement: 'return to + bytes + length > 0;',
       breaks: ['bounded'],
     },
   },
-  'core/log/epochs.ts': {
+  'server/core/log/epochs.ts': {
     'the divergence point of two logs is one entry too late': {
       text: 'return Math.min(seq - 1, length);',
       replacement: 'return Math.min(seq, length);',
       breaks: ['ack-matches-log'],
-      test: ['core/log/apply.test.ts', 'beyond the truncation point: ab+4+5'],
+      test: ['server/core/log/apply.test.ts', 'beyond the truncation point: ab+4+5'],
     },
     'the divergence point of two logs is one entry too early': {
       text: 'return Math.min(seq - 1, length);',
@@ -248,12 +248,12 @@ export const SECONDARY_BUGS: Bugs = {
       breaks: ['truncate-only-conflicts'],
     },
   },
-  'core/log/log.ts': {
+  'server/core/log/log.ts': {
     'truncation leaves the epoch list unchanged': {
       text: 'this.#epochs = epochs;',
       breaks: ['epochs-in-order'],
       test: [
-        'core/log/apply.test.ts',
+        'server/core/log/apply.test.ts',
         'ends with exactly the log of the last master, in 300 random histories',
       ],
     },
@@ -263,11 +263,11 @@ export const SECONDARY_BUGS: Bugs = {
       breaks: ['ack-matches-log', 'epochs-in-order'],
     },
   },
-  'core/keys/idempotency.ts': {
+  'server/core/keys/idempotency.ts': {
     'the key table still points to truncated entries': {
       text: 'this.#tables.at(-1)?.truncate(left);',
       breaks: ['keys-replicated'],
-      test: ['core/keys/idempotency.test.ts', 'matches the model after every step, hashed'],
+      test: ['server/core/keys/idempotency.test.ts', 'matches the model after every step, hashed'],
     },
   },
 };

@@ -10,21 +10,24 @@ const SEARCH_FAILURES = [
 ] as const;
 
 export const TAG_BUGS: Bugs = {
-  'core/tags/tag-search.ts': {
+  'server/core/tags/tag-search.ts': {
     'tags: a search that reaches its limit skips the rest of the chunk': {
       text: 'else this.from = (last ?? to) + 1;',
       replacement: 'else this.from = to + 1;',
       breaks: SEARCH_FAILURES,
     },
   },
-  'consumers/metered-log.ts': {
+  'server/consumers/metered-log.ts': {
     'work: a pull ignores the limit of its turn': {
       text: 'if (this.isSpent) throw new Paused(null);',
       breaks: ['bounded-work'],
-      test: ['consumers/bounded-work.test.ts', 'skips nothing because of a transient read error'],
+      test: [
+        'server/consumers/bounded-work.test.ts',
+        'skips nothing because of a transient read error',
+      ],
     },
   },
-  'core/tags/condition.ts': {
+  'server/core/tags/condition.ts': {
     'tags: a condition ignores what was appended while it searched ahead': {
       text: 'isDone = this.searchStep(log) && this.#isCurrent(log);',
       replacement: 'isDone = this.#truncations >= 0 || this.searchStep(log);',
@@ -39,7 +42,7 @@ export const TAG_BUGS: Bugs = {
       text: "after < start - 1 ? 'trimmed' : null",
       replacement: 'null',
       breaks: ['condition-holds'],
-      test: ['core/tags/condition.test.ts', 'fails with an earlier after'],
+      test: ['server/core/tags/condition.test.ts', 'fails with an earlier after'],
     },
   },
 };

@@ -2,13 +2,13 @@
 import type { Bugs } from './mutant.ts';
 
 export const TAIL_BUGS: Bugs = {
-  'core/concerns/tail-cursor.ts': {
+  'server/core/concerns/tail-cursor.ts': {
     'a live tail is not reset after a truncation': {
       text: 'if (kept < this.#matched) {',
       replacement: 'if (kept < 0) {',
       breaks: ['tail-matches-log'],
       test: [
-        'core/concerns/tail-cursor.test.ts',
+        'server/core/concerns/tail-cursor.test.ts',
         'waits on an emptied log and resets only once the new log has an epoch',
       ],
     },
@@ -17,18 +17,18 @@ export const TAIL_BUGS: Bugs = {
       replacement: 'divergenceReset(log, kept + 2),',
       breaks: ['tail-matches-log'],
       test: [
-        'core/concerns/tail-cursor.test.ts',
+        'server/core/concerns/tail-cursor.test.ts',
         'detects a truncation from a bare seq only within the entries that were visible',
       ],
     },
   },
-  'core/log/log-position.ts': {
+  'server/core/log/log-position.ts': {
     'a tail resumes by seq alone, without comparing epochs': {
       text: "if (end >= position.seq) return 'same';",
       replacement: "if (log.length >= position.seq) return 'same';",
       breaks: ['tail-matches-log'],
       test: [
-        'core/log/log-position.test.ts',
+        'server/core/log/log-position.test.ts',
         'truncated by another ballot: {"from":3,"reason":"cut"}',
       ],
     },
@@ -37,7 +37,7 @@ export const TAIL_BUGS: Bugs = {
       replacement: 'if (position.log === null)',
       breaks: ['tail-matches-log'],
       test: [
-        'core/log/log-position.test.ts',
+        'server/core/log/log-position.test.ts',
         'in a different log: {"from":1,"reason":"other-log"}',
       ],
     },

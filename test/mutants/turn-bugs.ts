@@ -5,7 +5,7 @@ const FIRST_MESSAGE =
   'The first message of another order key starts within about 3 × (K + H) deliveries';
 
 export const TURN_BUGS: FeatureBugs = {
-  'src/lib/consumers/consumer.ts': {
+  'src/lib/server/consumers/consumer.ts': {
     'turns: a backlog lets no key join': {
       text: ' || orderKeys.hasRepeated(seq)',
       guarantee: FIRST_MESSAGE,
@@ -25,13 +25,13 @@ export const TURN_BUGS: FeatureBugs = {
       guarantee: 'The bound of turns holds for 1,000 order keys',
     },
   },
-  'src/lib/consumers/order-keys.ts': {
+  'src/lib/server/consumers/order-keys.ts': {
     'turns: a key is forgotten when it is freed': {
       text: 'this.#freed.has(tag) || ',
       guarantee: FIRST_MESSAGE,
     },
   },
-  'src/lib/consumers/ready-queue.ts': {
+  'src/lib/server/consumers/ready-queue.ts': {
     'turns: a new key gets the last extra turn': {
       text: 'isNewKey ? 0 : 1',
       replacement: 'isNewKey ? 1 : 0',
@@ -46,7 +46,7 @@ export const TURN_BUGS: FeatureBugs = {
       guarantee: 'Turns keep the reads from the disk few',
     },
   },
-  'src/lib/consumers/ready-lag.ts': {
+  'src/lib/server/consumers/ready-lag.ts': {
     'turns: the ready lag is that of one round': {
       text: 'now - this.#parts.ready.busySince',
       replacement: '0',

@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { SETTING_NAMES, SETTINGS } from '../../src/lib/protocol/consumers/settings.ts';
 import { textOf } from '../docs/pages.ts';
 
-const { schemas } = JSON.parse(textOf('src/lib/api/openapi.json')).components;
+const { schemas } = JSON.parse(textOf('src/lib/server/api/openapi.json')).components;
 
 it('describes every consumer setting, with its range, in the request and in the status', () => {
   const { properties } = schemas.ConsumerSettings;

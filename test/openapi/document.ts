@@ -3,7 +3,7 @@
  * Models only as much of OpenAPI as the checks need.
  */
 import { readFileSync } from 'node:fs';
-import { DESCRIPTION_FILE } from '../../src/lib/api/openapi.ts';
+import { DESCRIPTION_FILE } from '../../src/lib/server/api/openapi.ts';
 
 /** A JSON Pointer (RFC 6901) into the document, as a URI fragment. */
 export type Pointer = `#/${string}`;

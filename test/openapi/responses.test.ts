@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import http from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
 import { exchange } from '../fuzz/exchange.ts';
-import { listen } from '../lib/http/listen.ts';
+import { listen } from '../lib/server/http/listen.ts';
 import { request } from '../support/http/client.ts';
 import { EventReader } from '../support/http/events.ts';
 import { realPorts, schemaViolations } from '../support/http/response-validation.ts';

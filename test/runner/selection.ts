@@ -11,13 +11,17 @@ import { readdirSync, statSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
 
 /** The unit tests of the deterministic rules, which must cover them completely. */
-const CORE = ['test/lib/consumers/', 'test/lib/core/', 'test/lib/replication/backup-rules.'];
+const CORE = [
+  'test/lib/server/consumers/',
+  'test/lib/server/core/',
+  'test/lib/server/replication/backup-rules.',
+];
 
 /** Files without sockets and real timers. If one fails only sometimes, a rerun would hide a bug. */
 const DETERMINISTIC = [
   ...CORE,
   'test/chaos/rules/',
-  'test/lib/wire/',
+  'test/lib/server/wire/',
   'test/mutants/',
   'test/simulator/',
 ];
@@ -29,7 +33,7 @@ const AREAS = {
   docker: ['test/deploy/docker.', 'test/deploy/starts/compose.'],
   swarm: ['test/deploy/starts/swarm.'],
   soak: ['test/deploy/docker-variants.', 'test/deploy/git-address.'],
-  storage: ['test/lib/storage/', 'test/processes/storage/', 'test/processes/backup/'],
+  storage: ['test/lib/server/storage/', 'test/processes/storage/', 'test/processes/backup/'],
   compatibility: ['test/compatibility/', 'test/processes/upgrades/'],
   clients: ['test/client/', 'test/processes/cli/', 'test/processes/testing/'],
   processes: ['test/processes/', 'test/streams/'],

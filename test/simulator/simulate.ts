@@ -2,7 +2,7 @@
  * One simulation: appends, reads and faults, then a fault-free phase until all nodes converge, a
  * partition of one member, and a rolling restart.
  */
-import { seededRandom } from '../../src/lib/runtime/random.ts';
+import { seededRandom } from '../../src/lib/server/runtime/random.ts';
 import { must, mustEqual } from './checks/invariant-ids.ts';
 import { readMessages } from './checks/log-checks.ts';
 import { readLinearizably } from './clients/reads.ts';

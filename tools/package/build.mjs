@@ -58,7 +58,7 @@ async function build() {
     ['client', 'events', 'postgres', 'testing'].map((name) => join(TYPES, `${name}.d.ts`)),
   );
   fs.writeFileSync(join(TYPES, 'package.json'), '{ "type": "commonjs" }\n');
-  fs.cpSync('src/lib/api/openapi.json', 'dist/lib/api/openapi.json');
+  fs.cpSync('src/lib/server/api/openapi.json', 'dist/lib/server/api/openapi.json');
   const isServed = (/** @type {string} */ path) => !/\.(json|ts)$/.test(path);
   fs.cpSync('src/lib/ui', 'dist/lib/ui', { recursive: true, filter: isServed });
   await removeComments('dist/lib/ui');
@@ -138,7 +138,7 @@ function pruneDeclarations(entries) {
  */
 async function removeComments(folder) {
   const { withoutComments } = await import(
-    new URL('../../dist/lib/api/web-ui.js', import.meta.url).href
+    new URL('../../dist/lib/server/api/web-ui.js', import.meta.url).href
   );
   for (const name of fs.readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
     if (!name.endsWith('.js')) continue;

@@ -4,21 +4,27 @@
  * entries that it refers to are durable.
  */
 
-import type { TableSnapshot, TableStore } from '../consumers/table.ts';
-import { Replica } from '../core/log/replica.ts';
-import type { Frame } from '../core/protocol.ts';
-import type { LogEvent } from '../core/rejection.ts';
-import { compareVersions } from '../core/side-table.ts';
+import type { TableSnapshot, TableStore } from '../server/consumers/table.ts';
+import { Replica } from '../server/core/log/replica.ts';
+import type { Frame } from '../server/core/protocol.ts';
+import type { LogEvent } from '../server/core/rejection.ts';
+import { compareVersions } from '../server/core/side-table.ts';
 import {
   type BackupEnd,
   beginBackup,
   findBackupEnd,
   fitTable,
-} from '../replication/backup-rules.ts';
-import { Directory } from '../storage/directory.ts';
-import { DISK, EXIT_CANNOT_WRITE, EXIT_DAMAGED, EXIT_IO, StorageError } from '../storage/disk.ts';
-import { openStorage, type Storage } from '../storage/storage.ts';
-import { markFinishedBackup } from '../storage/unfinished-backup.ts';
+} from '../server/replication/backup-rules.ts';
+import { Directory } from '../server/storage/directory.ts';
+import {
+  DISK,
+  EXIT_CANNOT_WRITE,
+  EXIT_DAMAGED,
+  EXIT_IO,
+  StorageError,
+} from '../server/storage/disk.ts';
+import { openStorage, type Storage } from '../server/storage/storage.ts';
+import { markFinishedBackup } from '../server/storage/unfinished-backup.ts';
 
 /** An open segment above this size is sealed at the end, because the next run would read and copy it. */
 const OPEN_SEGMENT_BYTES_MAX = 1024 * 1024;

@@ -3,8 +3,6 @@
  * response that a master has confirmed, and accepts any other only if no master is available.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { Frame } from '../core/protocol.ts';
-import type { BackupEnd } from '../replication/backup-rules.ts';
 import { hasRetention } from '../sdk/client/admin/health.ts';
 import { CancelScope } from '../sdk/client/cancel-scope.ts';
 import {
@@ -14,6 +12,8 @@ import {
   preferTlsError,
 } from '../sdk/client/errors.ts';
 import type { Transport } from '../sdk/client/transport.ts';
+import type { Frame } from '../server/core/protocol.ts';
+import type { BackupEnd } from '../server/replication/backup-rules.ts';
 import { type BackupContents, BackupDirectory } from './backup-directory.ts';
 import { explainFailure, explainRejection } from './errors.ts';
 import { inspectDirectory } from './inspect.ts';

@@ -1,8 +1,8 @@
 /** The permanent failures of a backup, and the advice for each. */
 
-import type { BackupEnd } from '../replication/backup-rules.ts';
 import { NoAnswerError, ProblemError } from '../sdk/client/errors.ts';
-import { CorruptFileError, EXIT_DAMAGED, StorageError } from '../storage/disk.ts';
+import type { BackupEnd } from '../server/replication/backup-rules.ts';
+import { CorruptFileError, EXIT_DAMAGED, StorageError } from '../server/storage/disk.ts';
 
 /** A backup or a restore is impossible with these directories or this cluster. */
 export class BackupRejection extends Error {}

@@ -2,16 +2,16 @@
  * Finds out where the backup in a directory ends, without opening it. Opening rewrites files, and a
  * directory that a node then rejects must stay unchanged.
  */
-import { type BackupEnd, findBackupEnd } from '../replication/backup-rules.ts';
-import { Directory, MEMBERS_NAME, segmentFile } from '../storage/directory.ts';
-import { cannotUse, DISK, errorCode, isSystemError } from '../storage/disk.ts';
-import { isLockFile } from '../storage/lock.ts';
-import { LIST_NAME } from '../storage/member-file.ts';
-import { readLines } from '../storage/startup/line-reader.ts';
-import { RestoredLog } from '../storage/startup/restored-log.ts';
-import { readSegment } from '../storage/startup/segment-reader.ts';
-import { isUnfinishedBackup } from '../storage/unfinished-backup.ts';
-import { RESTORING_NAME } from '../storage/unfinished-restore.ts';
+import { type BackupEnd, findBackupEnd } from '../server/replication/backup-rules.ts';
+import { Directory, MEMBERS_NAME, segmentFile } from '../server/storage/directory.ts';
+import { cannotUse, DISK, errorCode, isSystemError } from '../server/storage/disk.ts';
+import { isLockFile } from '../server/storage/lock.ts';
+import { LIST_NAME } from '../server/storage/member-file.ts';
+import { readLines } from '../server/storage/startup/line-reader.ts';
+import { RestoredLog } from '../server/storage/startup/restored-log.ts';
+import { readSegment } from '../server/storage/startup/segment-reader.ts';
+import { isUnfinishedBackup } from '../server/storage/unfinished-backup.ts';
+import { RESTORING_NAME } from '../server/storage/unfinished-restore.ts';
 import { BackupRejection } from './errors.ts';
 
 /** The size of one read. */

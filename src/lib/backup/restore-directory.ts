@@ -1,9 +1,9 @@
 /** One directory that a restore writes. No node opens it between `begin` and `finish`. */
 import { resolve } from 'node:path';
-import type { TableStore } from '../consumers/table.ts';
-import { Replica } from '../core/log/replica.ts';
-import { restoreTable } from '../replication/backup-rules.ts';
-import { Directory } from '../storage/directory.ts';
+import type { TableStore } from '../server/consumers/table.ts';
+import { Replica } from '../server/core/log/replica.ts';
+import { restoreTable } from '../server/replication/backup-rules.ts';
+import { Directory } from '../server/storage/directory.ts';
 import {
   DISK,
   EXIT_CANNOT_WRITE,
@@ -11,15 +11,15 @@ import {
   errorCode,
   isFull,
   StorageError,
-} from '../storage/disk.ts';
-import { type Lock, lockDirectory } from '../storage/lock.ts';
-import { makeDirectory, openLocked, segmentBytesFor } from '../storage/storage.ts';
+} from '../server/storage/disk.ts';
+import { type Lock, lockDirectory } from '../server/storage/lock.ts';
+import { makeDirectory, openLocked, segmentBytesFor } from '../server/storage/storage.ts';
 import {
   markFinishedBackup,
   markUnfinishedBackup,
   UNFINISHED_NAME,
-} from '../storage/unfinished-backup.ts';
-import { RESTORING_NAME } from '../storage/unfinished-restore.ts';
+} from '../server/storage/unfinished-backup.ts';
+import { RESTORING_NAME } from '../server/storage/unfinished-restore.ts';
 import { isGatewayMessage } from '../streams/commands.ts';
 import { assertEmpty, listFiles } from './restore-paths.ts';
 

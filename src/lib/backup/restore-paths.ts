@@ -1,9 +1,9 @@
 /** Checks the directories of a restore, before anything is written. */
 import * as fs from 'node:fs';
 import { basename, dirname, join, resolve, sep } from 'node:path';
-import { cannotUse, EXIT_IN_USE, errorCode, StorageError } from '../storage/disk.ts';
-import { isLocked, isLockFile } from '../storage/lock.ts';
-import { RESTORING_NAME } from '../storage/unfinished-restore.ts';
+import { cannotUse, EXIT_IN_USE, errorCode, StorageError } from '../server/storage/disk.ts';
+import { isLocked, isLockFile } from '../server/storage/lock.ts';
+import { RESTORING_NAME } from '../server/storage/unfinished-restore.ts';
 import { BackupRejection } from './errors.ts';
 
 /** The files that an interrupted restore can leave. The next run deletes no others. */

@@ -5,8 +5,8 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { RESTORED_PREFIX } from '../protocol/cluster/log-id.ts';
-import { LogCopier } from '../storage/copy-log.ts';
-import { Directory } from '../storage/directory.ts';
+import { LogCopier } from '../server/storage/copy-log.ts';
+import { Directory } from '../server/storage/directory.ts';
 import {
   DISK,
   EXIT_DAMAGED,
@@ -14,11 +14,11 @@ import {
   isFull,
   isSystemError,
   StorageError,
-} from '../storage/disk.ts';
-import { RESTORING_NAME } from '../storage/unfinished-restore.ts';
-import type { Finding } from '../storage/verify/findings.ts';
-import { type VerifiedFiles, verifyForCopy } from '../storage/verify/verify.ts';
-import { tryParseObject } from '../wire/fields.ts';
+} from '../server/storage/disk.ts';
+import { RESTORING_NAME } from '../server/storage/unfinished-restore.ts';
+import type { Finding } from '../server/storage/verify/findings.ts';
+import { type VerifiedFiles, verifyForCopy } from '../server/storage/verify/verify.ts';
+import { tryParseObject } from '../server/wire/fields.ts';
 import type { BackupContents } from './backup-directory.ts';
 import { BackupRejection } from './errors.ts';
 import { readNewestSegment } from './inspect.ts';

@@ -1,16 +1,16 @@
 /** Chooses the nodes to copy a backup from, and reads one response of `GET /backup`. */
 
-import type { Frame } from '../core/protocol.ts';
 import { ByteBudget } from '../protocol/encoding/byte-buffer.ts';
 import { LineSplitter } from '../protocol/encoding/lines.ts';
 import { FRAME_LINE_BYTES_MAX } from '../protocol/limits.ts';
 import { readChunks } from '../protocol/outbound/chunks.ts';
-import type { BackupEnd } from '../replication/backup-rules.ts';
 import { type Health, isMember, readHealth } from '../sdk/client/admin/health.ts';
 import { CancelScope } from '../sdk/client/cancel-scope.ts';
 import { NoAnswerError } from '../sdk/client/errors.ts';
 import { type Transport, toClientError } from '../sdk/client/transport.ts';
-import { readFrame } from '../wire/frame.ts';
+import type { Frame } from '../server/core/protocol.ts';
+import type { BackupEnd } from '../server/replication/backup-rules.ts';
+import { readFrame } from '../server/wire/frame.ts';
 
 /** How long to wait for the health of further nodes after one has responded, in ms. */
 const HEALTH_GRACE_MS = 1000;

@@ -8,9 +8,9 @@ import {
   type Retry,
 } from '../../client.ts';
 import { describeTlsError } from '../protocol/outbound/tls-errors.ts';
-import { EnvParser } from '../runtime/config/env-parser.ts';
-import { addressSpaceProblem } from '../runtime/process/address-space.ts';
 import { urlOfNode } from '../sdk/client/routing/node-pool.ts';
+import { EnvParser } from '../server/runtime/config/env-parser.ts';
+import { addressSpaceProblem } from '../server/runtime/process/address-space.ts';
 import type { NodeResponse } from './cluster-view.ts';
 import type { Call, Options } from './command.ts';
 import { CommandError, EXIT, note, UsageError } from './errors.ts';

@@ -1,7 +1,7 @@
 /** Command definitions. One option table per command drives both argument parsing and `--help`. */
 import { parseArgs } from 'node:util';
 import { isDate, parseTime, UNITS_MS } from '../protocol/encoding/parse-time.ts';
-import { formatColumns, wrapText } from '../runtime/config/help/columns.ts';
+import { formatColumns, wrapText } from '../server/runtime/config/help/columns.ts';
 import { didYouMean } from './did-you-mean.ts';
 import { parseDuration } from './duration.ts';
 import { UsageError } from './errors.ts';

@@ -10,7 +10,7 @@ import { Launcher, nameNodes } from '../launcher/launcher.ts';
 import type { ClusterNode } from '../launcher/node.ts';
 import { ServerProcess } from '../launcher/server-process.ts';
 import { type Entry, type Environment, FIXED_MASTER } from '../launcher/topology.ts';
-import { handleSignals } from '../runtime/process/signals.ts';
+import { handleSignals } from '../server/runtime/process/signals.ts';
 import { DemoLog } from './demo-log.ts';
 import { CommandError, EXIT, note } from './errors.ts';
 

@@ -1,9 +1,9 @@
 /** Error reporting of the CLI: messages on stderr, and exit codes for scripts. */
 
 import { ConflictError, NoAnswerError, ProblemError } from '../../client.ts';
-import { escapeControls, printableJson } from '../runtime/logging/printable.ts';
 import { isRetryable } from '../sdk/client/errors.ts';
-import { StorageError } from '../storage/disk.ts';
+import { escapeControls, printableJson } from '../server/runtime/logging/printable.ts';
+import { StorageError } from '../server/storage/disk.ts';
 
 /** Exit codes. Those from 64 to 75 follow sysexits.h, as the nodes' codes do. */
 export const EXIT = {

@@ -1,6 +1,6 @@
 /** What commands print before they drop work, and the countdown before a likely mistake. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { printableJson } from '../runtime/logging/printable.ts';
+import { printableJson } from '../server/runtime/logging/printable.ts';
 import type { Call, Options } from './command.ts';
 import { CommandError, EXIT, note } from './errors.ts';
 import { describeTime, formatCapped, StatusLine } from './output.ts';

@@ -1,7 +1,7 @@
 /** Dispatches `replicated-log COMMAND [OPTION...]` to its command. */
 import { readFileSync } from 'node:fs';
-import { bypassProxy } from '../http/outbound/no-proxy.ts';
-import { formatColumns } from '../runtime/config/help/columns.ts';
+import { bypassProxy } from '../server/http/outbound/no-proxy.ts';
+import { formatColumns } from '../server/runtime/config/help/columns.ts';
 import { suggestDemo } from './cluster.ts';
 import { type Call, type Command, formatHelp, parseCall } from './command.ts';
 import { append } from './commands/append.ts';

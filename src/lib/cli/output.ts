@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import type { Entry } from '../../client.ts';
 import { BACKLOG_MAX } from '../protocol/consumers/limits.ts';
-import { escapeControls, printableJson } from '../runtime/logging/printable.ts';
+import { escapeControls, printableJson } from '../server/runtime/logging/printable.ts';
 import type { Call, Options } from './command.ts';
 import { formatDistance } from './duration.ts';
 import { CommandError, EXIT, reportError } from './errors.ts';

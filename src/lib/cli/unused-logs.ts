@@ -2,9 +2,9 @@
 import { homedir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { FIXED_MASTER } from '../launcher/topology.ts';
-import { EnvParser } from '../runtime/config/env-parser.ts';
-import { readDataDirectory } from '../runtime/config/paths.ts';
-import { hasSegment, listPaths } from '../storage/directory.ts';
+import { EnvParser } from '../server/runtime/config/env-parser.ts';
+import { readDataDirectory } from '../server/runtime/config/paths.ts';
+import { hasSegment, listPaths } from '../server/storage/directory.ts';
 import { programName } from './program-name.ts';
 
 /** The `DATA_DIR` that the help and the manual suggest. */

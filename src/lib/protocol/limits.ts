@@ -1,6 +1,6 @@
 /**
  * The limits that both ends of a connection rely on. The sizes must satisfy the inequality at
- * `frameLineBytesMax` in `test/lib/wire/sizes.test.ts`, so that every valid append fits in a frame.
+ * `frameLineBytesMax` in `test/lib/server/wire/sizes.test.ts`, so that every valid append fits in a frame.
  */
 
 /** The maximum number of messages in one append. */

@@ -3,7 +3,7 @@
  * snapshots can keep views of it. A JSON stream stores its values as they were sent, each followed
  * by a comma.
  */
-import { firstWhere } from '../core/binary-search.ts';
+import { firstWhere } from '../server/core/binary-search.ts';
 import { NO_DATA } from './commands.ts';
 
 /** The overhead charged per append, in addition to its data. */

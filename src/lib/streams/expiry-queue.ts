@@ -2,7 +2,7 @@
  * Finds expired streams without visiting the others: a min-heap by expiry time. A use only moves
  * a stream's expiry later, so its entry is corrected when it reaches the top, and not on every use.
  */
-import { DueQueue } from '../core/due-queue.ts';
+import { DueQueue } from '../server/core/due-queue.ts';
 import { expiryTime, type Stream } from './stream.ts';
 
 /** Deleted streams are removed when the queue has this many entries more than twice the number of streams. */

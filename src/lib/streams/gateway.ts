@@ -5,11 +5,11 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ProblemError } from '../../client.ts';
-import { hasBearerToken } from '../http/headers.ts';
-import { readBody } from '../http/server/body.ts';
-import { isCrossOrigin, METHODS, sendPreflight } from '../http/server/cors.ts';
-import { type RequestContext, send, sendJson } from '../http/server/request-context.ts';
-import { createServer, type NodeServer } from '../http/server/server.ts';
+import { hasBearerToken } from '../server/http/headers.ts';
+import { readBody } from '../server/http/server/body.ts';
+import { isCrossOrigin, METHODS, sendPreflight } from '../server/http/server/cors.ts';
+import { type RequestContext, send, sendJson } from '../server/http/server/request-context.ts';
+import { createServer, type NodeServer } from '../server/http/server/server.ts';
 import {
   type Append,
   type Create,

@@ -4,9 +4,9 @@
  * command does.
  */
 import { ProblemError } from '../../client.ts';
-import { onImmediate } from '../http/server/immediate-queue.ts';
 import { newKey } from '../sdk/client/append/idempotency-key.ts';
-import { Coalescer } from '../wire/coalescer.ts';
+import { onImmediate } from '../server/http/server/immediate-queue.ts';
+import { Coalescer } from '../server/wire/coalescer.ts';
 import type { LoggedCommand, Write } from './commands.ts';
 import { type Outcome, RequestError } from './outcome.ts';
 

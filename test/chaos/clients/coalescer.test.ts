@@ -1,6 +1,6 @@
 import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
-import { serve } from '../../lib/replication/serve.ts';
+import { serve } from '../../lib/server/replication/serve.ts';
 import { Dice } from '../../lib/support.ts';
 import { waitFor } from '../../support/wait.ts';
 import type { Cluster } from '../clusters/cluster.ts';

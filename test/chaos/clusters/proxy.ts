@@ -12,8 +12,8 @@
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { seededRandom } from '../../../src/lib/runtime/random.ts';
-import { FORWARDED } from '../../../src/lib/wire/forwarded.ts';
+import { seededRandom } from '../../../src/lib/server/runtime/random.ts';
+import { FORWARDED } from '../../../src/lib/server/wire/forwarded.ts';
 import type { Dice } from '../../lib/support.ts';
 import { freePort } from '../../support/nodes/port.ts';
 

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { describe, it } from 'node:test';
-import { CONSUMER_BODY_BYTES_MAX } from '../../../src/lib/api/limits.ts';
 import { downgrade } from '../../../src/lib/sdk/client/consume/older-nodes.ts';
 import { PendingSettlements } from '../../../src/lib/sdk/client/consume/pending-settlements.ts';
+import { CONSUMER_BODY_BYTES_MAX } from '../../../src/lib/server/api/limits.ts';
 import { range } from '../../support/range.ts';
 import { waitFor } from '../../support/wait.ts';
 import { accept, clientOf, fakeNode, type Handler, inTurn, json, rejectWith } from '../support.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { ConflictError, NoAnswerError } from '../../../src/client.ts';
 import { EventLog } from '../../../src/events.ts';
-import { seededRandom } from '../../../src/lib/runtime/random.ts';
+import { seededRandom } from '../../../src/lib/server/runtime/random.ts';
 import { range } from '../../support/range.ts';
 import { buildTick, TICKS } from './schedule-support.ts';
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { createServer, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
-import { listen } from '../../lib/http/listen.ts';
+import { listen } from '../../lib/server/http/listen.ts';
 import { RECEIPT } from '../support.ts';
 import { python, skip } from './support.ts';
 

@@ -9,7 +9,7 @@ import { after, before, describe, it, type TestContext } from 'node:test';
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
 import { examplesOf } from '../../docs/examples.ts';
 import { ROOT, textOf } from '../../docs/pages.ts';
-import { listen } from '../../lib/http/listen.ts';
+import { listen } from '../../lib/server/http/listen.ts';
 import { CommandRun } from '../../support/command.ts';
 import { newDirectory } from '../../support/directory.ts';
 import { startRecovered } from '../../support/nodes/local.ts';

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ProblemError, type Retry } from '../../../src/client.ts';
-import { serve } from '../../lib/replication/serve.ts';
+import { serve } from '../../lib/server/replication/serve.ts';
 import {
   accept,
   clientOf,

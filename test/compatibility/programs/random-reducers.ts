@@ -1,6 +1,6 @@
 /** Seeded reducers and histories that use constants, defaults and transforms in every way that a release allows. */
 import { z } from 'zod';
-import { seededRandom } from '../../../src/lib/runtime/random.ts';
+import { seededRandom } from '../../../src/lib/server/runtime/random.ts';
 
 interface Review {
   notes: number[];

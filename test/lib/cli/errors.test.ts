@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { EXIT, reportError } from '../../../src/lib/cli/errors.ts';
-import { EXIT_CANNOT_WRITE, StorageError } from '../../../src/lib/storage/disk.ts';
+import { EXIT_CANNOT_WRITE, StorageError } from '../../../src/lib/server/storage/disk.ts';
 
 describe('reportError', () => {
   it('reports a lack of file descriptors with advice, and not as a bug', (t) => {

@@ -1,7 +1,7 @@
 /** Streams that take more than a third of `MAX_LOG_BYTES`, on a log that is only counted. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { seededRandom } from '../../../src/lib/runtime/random.ts';
+import { seededRandom } from '../../../src/lib/server/runtime/random.ts';
 import { type Command, encode, NO_DATA } from '../../../src/lib/streams/commands.ts';
 import { LogSpace } from '../../../src/lib/streams/log-space.ts';
 import type { Outcome } from '../../../src/lib/streams/outcome.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { ProblemError } from '../../../src/client.ts';
-import { FORWARDED } from '../../../src/lib/wire/forwarded.ts';
+import { FORWARDED } from '../../../src/lib/server/wire/forwarded.ts';
 import { clientOf } from '../../client/support.ts';
 import { CommandRun } from '../../support/command.ts';
 import {

@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { it, type TestContext } from 'node:test';
-import { ConsumerReplica } from '../../../src/lib/consumers/replica.ts';
-import { findFloor } from '../../../src/lib/consumers/state.ts';
-import { seededRandom } from '../../../src/lib/runtime/random.ts';
-import { openStorage } from '../../../src/lib/storage/storage.ts';
+import { ConsumerReplica } from '../../../src/lib/server/consumers/replica.ts';
+import { findFloor } from '../../../src/lib/server/consumers/state.ts';
+import { seededRandom } from '../../../src/lib/server/runtime/random.ts';
+import { openStorage } from '../../../src/lib/server/storage/storage.ts';
 import { runCommand } from '../../support/command.ts';
 import { isInDepth } from '../../support/depth.ts';
 import { messages } from '../../support/http/client.ts';

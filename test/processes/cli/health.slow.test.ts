@@ -1,7 +1,7 @@
 /** `replicated-log health` with slow nodes, short outages, and tokens that a node does not require. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { serve } from '../../lib/replication/serve.ts';
+import { serve } from '../../lib/server/replication/serve.ts';
 import { missingHistory, RELEASES_TO_RUN } from '../../releases/history.ts';
 import { CommandRun, runCommand } from '../../support/command.ts';
 import type { HasUrl } from '../../support/http/client.ts';

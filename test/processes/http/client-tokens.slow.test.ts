@@ -1,8 +1,8 @@
 /** `READ_TOKEN` and `APPEND_TOKEN`. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { readMasterConfig } from '../../../src/lib/runtime/config/config.ts';
-import { problemsOf } from '../../lib/runtime/config/problems.ts';
+import { readMasterConfig } from '../../../src/lib/server/runtime/config/config.ts';
+import { problemsOf } from '../../lib/server/runtime/config/problems.ts';
 import { request } from '../../support/http/client.ts';
 import { startMembers } from '../../support/nodes/local.ts';
 

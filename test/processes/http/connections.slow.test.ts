@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { TCP_KEEP_ALIVE_MS } from '../../../src/lib/http/limits.ts';
+import { TCP_KEEP_ALIVE_MS } from '../../../src/lib/server/http/limits.ts';
 import { health } from '../../support/http/client.ts';
 import { openRaw, rawAppend } from '../../support/http/raw.ts';
 import { startDegraded, startMaster } from '../../support/nodes/local.ts';

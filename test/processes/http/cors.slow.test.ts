@@ -1,6 +1,6 @@
 /**
  * CORS: the web UI of a member may fail over to other members. See
- * test/lib/api/cors-origins.test.ts.
+ * test/lib/server/api/cors-origins.test.ts.
  */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';

@@ -1,7 +1,7 @@
 /** Settings that would harm only after a failover are reported before it. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { serve } from '../../lib/replication/serve.ts';
+import { serve } from '../../lib/server/replication/serve.ts';
 import { missingHistory, NEWEST } from '../../releases/history.ts';
 import { runCommand } from '../../support/command.ts';
 import { type HasUrl, health, request } from '../../support/http/client.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { LOG_UNREAD_BYTES_MAX } from '../../../src/lib/runtime/logging/logger.ts';
+import { LOG_UNREAD_BYTES_MAX } from '../../../src/lib/server/runtime/logging/logger.ts';
 import { health, mustAppend, request, setFaults } from '../../support/http/client.ts';
 import { openRaw } from '../../support/http/raw.ts';
 import { type LogLine, type NodeProcess, processes } from '../../support/nodes/processes.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { describe, it } from 'node:test';
-import { METRIC_NAMES } from '../../../src/lib/runtime/metrics/metrics.ts';
+import { METRIC_NAMES } from '../../../src/lib/server/runtime/metrics/metrics.ts';
 import {
   append,
   frameOf,

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync, statfsSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { type ProblemError, ReplicatedLogClient } from '../../../src/client.ts';
-import { serve } from '../../lib/replication/serve.ts';
+import { serve } from '../../lib/server/replication/serve.ts';
 import { CommandRun, runCommand } from '../../support/command.ts';
 import { append, type HasUrl, health, put, request } from '../../support/http/client.ts';
 import { startElected, startRecovered } from '../../support/nodes/local.ts';

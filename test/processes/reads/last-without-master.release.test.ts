@@ -1,7 +1,7 @@
 /** `last=N` while the master is down or read-only: a complete node serves it, and a deposed master does not. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { serveSecondary } from '../../lib/replication/secondary-server.ts';
+import { serveSecondary } from '../../lib/server/replication/secondary-server.ts';
 import { newDirectory } from '../../support/directory.ts';
 import {
   append,

@@ -4,8 +4,8 @@
  * `--expose-gc`.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { packMessages } from '../../../src/lib/core/log/messages.ts';
-import { Replica } from '../../../src/lib/core/log/replica.ts';
+import { packMessages } from '../../../src/lib/server/core/log/messages.ts';
+import { Replica } from '../../../src/lib/server/core/log/replica.ts';
 
 const [messageLength, perAppend, keyLength, countedBytes] = process.argv.slice(2).map(Number) as [
   number,

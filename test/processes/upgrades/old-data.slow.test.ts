@@ -7,8 +7,8 @@ import assert from 'node:assert/strict';
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { parseCheckpoint } from '../../../src/lib/storage/checkpoint.ts';
-import { verifyDirectory } from '../../../src/lib/storage/verify/verify.ts';
+import { parseCheckpoint } from '../../../src/lib/server/storage/checkpoint.ts';
+import { verifyDirectory } from '../../../src/lib/server/storage/verify/verify.ts';
 import { dropAddedFields } from '../../releases/added-fields.ts';
 import {
   contains,

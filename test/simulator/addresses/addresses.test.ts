@@ -1,7 +1,7 @@
 /** Members whose pods are replaced while DNS is late, and whose old addresses go to other pods. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { MemberList } from '../../../src/lib/core/member-list.ts';
+import type { MemberList } from '../../../src/lib/server/core/member-list.ts';
 import { isInDepth } from '../../support/depth.ts';
 import { range } from '../../support/range.ts';
 import { POLL } from './pod-effects.ts';

@@ -1,11 +1,15 @@
 /** The requests and streams of one pod. Nothing is lost, unless no pod has the address. */
-import { getTable } from '../../../src/lib/consumers/replica.ts';
-import type { ProbeResponse } from '../../../src/lib/core/election/probing.ts';
-import type { Master } from '../../../src/lib/core/master.ts';
-import type { Member } from '../../../src/lib/core/member-list.ts';
-import type { NodeEffects } from '../../../src/lib/core/node-ports.ts';
-import type { Frame, HeartbeatRequest, OutgoingFrame } from '../../../src/lib/core/protocol.ts';
-import type { LogEvent } from '../../../src/lib/core/rejection.ts';
+import { getTable } from '../../../src/lib/server/consumers/replica.ts';
+import type { ProbeResponse } from '../../../src/lib/server/core/election/probing.ts';
+import type { Master } from '../../../src/lib/server/core/master.ts';
+import type { Member } from '../../../src/lib/server/core/member-list.ts';
+import type { NodeEffects } from '../../../src/lib/server/core/node-ports.ts';
+import type {
+  Frame,
+  HeartbeatRequest,
+  OutgoingFrame,
+} from '../../../src/lib/server/core/protocol.ts';
+import type { LogEvent } from '../../../src/lib/server/core/rejection.ts';
 import { TIMES } from '../world/config.ts';
 import { exportLog, roundTrip } from '../world/frames.ts';
 import type { Pod } from './pod.ts';

@@ -2,7 +2,7 @@
  * The addresses of pods. Each start of a pod gets an IP address, often one that another pod had.
  * A pod's DNS cache returns the old address of a name for a while, separately for each pod.
  */
-import { seededRandom } from '../../../src/lib/runtime/random.ts';
+import { seededRandom } from '../../../src/lib/server/runtime/random.ts';
 import { Clock } from '../world/clock.ts';
 import type { Pod } from './pod.ts';
 

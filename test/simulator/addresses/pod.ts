@@ -2,19 +2,19 @@
  * One incarnation of a member in a pod. Unlike a machine of the main simulator, it sends each request
  * to a URL, and so runs the rules for addresses: the cluster guard, announcements and address checks.
  */
-import { Coordinator } from '../../../src/lib/consumers/coordinator.ts';
-import { ConsumerReplica } from '../../../src/lib/consumers/replica.ts';
-import { AddressCheck, locateCaller } from '../../../src/lib/core/election/address-check.ts';
-import { ClusterGuard } from '../../../src/lib/core/election/cluster-guard.ts';
-import { JoinSchedule } from '../../../src/lib/core/election/join-schedule.ts';
-import type { MembersConfig } from '../../../src/lib/core/election/membership.ts';
-import type { ProbeResponse, Probing } from '../../../src/lib/core/election/probing.ts';
-import { Log } from '../../../src/lib/core/log/log.ts';
-import type { ServiceHost } from '../../../src/lib/core/master-service.ts';
-import type { MemberList } from '../../../src/lib/core/member-list.ts';
-import { Node } from '../../../src/lib/core/node.ts';
-import type { HeartbeatRequest, Sender } from '../../../src/lib/core/protocol.ts';
-import type { Rejection } from '../../../src/lib/core/rejection.ts';
+import { Coordinator } from '../../../src/lib/server/consumers/coordinator.ts';
+import { ConsumerReplica } from '../../../src/lib/server/consumers/replica.ts';
+import { AddressCheck, locateCaller } from '../../../src/lib/server/core/election/address-check.ts';
+import { ClusterGuard } from '../../../src/lib/server/core/election/cluster-guard.ts';
+import { JoinSchedule } from '../../../src/lib/server/core/election/join-schedule.ts';
+import type { MembersConfig } from '../../../src/lib/server/core/election/membership.ts';
+import type { ProbeResponse, Probing } from '../../../src/lib/server/core/election/probing.ts';
+import { Log } from '../../../src/lib/server/core/log/log.ts';
+import type { ServiceHost } from '../../../src/lib/server/core/master-service.ts';
+import type { MemberList } from '../../../src/lib/server/core/member-list.ts';
+import { Node } from '../../../src/lib/server/core/node.ts';
+import type { HeartbeatRequest, Sender } from '../../../src/lib/server/core/protocol.ts';
+import type { Rejection } from '../../../src/lib/server/core/rejection.ts';
 import { masterConfig, TIMES } from '../world/config.ts';
 import { type SimDisk, SimJournal } from '../world/sim-disk.ts';
 import { PodEffects } from './pod-effects.ts';

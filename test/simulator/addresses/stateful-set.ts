@@ -1,6 +1,6 @@
 /** The members of `deploy/kubernetes/failover` in simulated pods: three in `MEMBERS`, and any others that join. */
 import assert from 'node:assert/strict';
-import { packMessages } from '../../../src/lib/core/log/messages.ts';
+import { packMessages } from '../../../src/lib/server/core/log/messages.ts';
 import { addressOf, electionConfig, MEMBERS_DIGEST } from '../world/config.ts';
 import { SimDisk } from '../world/sim-disk.ts';
 import { Pod } from './pod.ts';

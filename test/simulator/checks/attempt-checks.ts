@@ -1,10 +1,10 @@
 /** Checks what a master decides about the appends of one request, and the results that it returns. */
-import type { Accepted, AppendRequest } from '../../../src/lib/core/appends.ts';
-import type { WaitEnd } from '../../../src/lib/core/concerns/write-concern.ts';
-import type { Master } from '../../../src/lib/core/master.ts';
-import type { Node } from '../../../src/lib/core/node.ts';
-import type { PlacementRejection, StoredAppends } from '../../../src/lib/core/placement.ts';
-import type { Rejection } from '../../../src/lib/core/rejection.ts';
+import type { Accepted, AppendRequest } from '../../../src/lib/server/core/appends.ts';
+import type { WaitEnd } from '../../../src/lib/server/core/concerns/write-concern.ts';
+import type { Master } from '../../../src/lib/server/core/master.ts';
+import type { Node } from '../../../src/lib/server/core/node.ts';
+import type { PlacementRejection, StoredAppends } from '../../../src/lib/server/core/placement.ts';
+import type { Rejection } from '../../../src/lib/server/core/rejection.ts';
 import type { Connection } from '../clients/append-attempt.ts';
 import type { AppendClient } from '../clients/append-client.ts';
 import type { Machine } from '../world/machine.ts';

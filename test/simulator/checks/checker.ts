@@ -2,16 +2,16 @@
  * Dispatches the events of a simulation to all observers. An observer throws when an invariant is
  * violated.
  */
-import type { Accepted } from '../../../src/lib/core/appends.ts';
-import type { Master } from '../../../src/lib/core/master.ts';
+import type { Accepted } from '../../../src/lib/server/core/appends.ts';
+import type { Master } from '../../../src/lib/server/core/master.ts';
 import type {
   Ack,
   Frame,
   HeartbeatRequest,
   HeartbeatResponse,
-} from '../../../src/lib/core/protocol.ts';
-import type { Rejection } from '../../../src/lib/core/rejection.ts';
-import type { FrameResponse } from '../../../src/lib/core/secondary.ts';
+} from '../../../src/lib/server/core/protocol.ts';
+import type { Rejection } from '../../../src/lib/server/core/rejection.ts';
+import type { FrameResponse } from '../../../src/lib/server/core/secondary.ts';
 import type { Received } from '../clients/pull-server.ts';
 import type { Unless } from '../clients/tag-workload.ts';
 import { uncounted } from '../world/block-meter.ts';

@@ -3,19 +3,19 @@
  * entries are final, so they apply only while the durability guarantee holds.
  */
 
-import { getCoordinator } from '../../../src/lib/consumers/coordinator.ts';
-import type { DeliveryId } from '../../../src/lib/consumers/delivery.ts';
-import { deriveIdPrefix } from '../../../src/lib/consumers/idempotency-keys.ts';
-import type { PullReport } from '../../../src/lib/consumers/pull.ts';
-import { getTable } from '../../../src/lib/consumers/replica.ts';
-import { type ConsumerState, DEAD, findRound } from '../../../src/lib/consumers/state.ts';
-import type { Accepted } from '../../../src/lib/core/appends.ts';
-import type { Master } from '../../../src/lib/core/master.ts';
+import { getCoordinator } from '../../../src/lib/server/consumers/coordinator.ts';
+import type { DeliveryId } from '../../../src/lib/server/consumers/delivery.ts';
+import { deriveIdPrefix } from '../../../src/lib/server/consumers/idempotency-keys.ts';
+import type { PullReport } from '../../../src/lib/server/consumers/pull.ts';
+import { getTable } from '../../../src/lib/server/consumers/replica.ts';
+import { type ConsumerState, DEAD, findRound } from '../../../src/lib/server/consumers/state.ts';
+import type { Accepted } from '../../../src/lib/server/core/appends.ts';
+import type { Master } from '../../../src/lib/server/core/master.ts';
 import type {
   HeartbeatRequest,
   HeartbeatResponse,
   Prepare,
-} from '../../../src/lib/core/protocol.ts';
+} from '../../../src/lib/server/core/protocol.ts';
 import { uncounted } from '../world/block-meter.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';

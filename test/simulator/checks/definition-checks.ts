@@ -3,14 +3,15 @@
  * change gives a new model, and a new master continues with the model of the table that it has adopted. The other
  * checks compare deliveries with this model, never with the definition in the table.
  */
-import { getTable } from '../../../src/lib/consumers/replica.ts';
-import type { ConsumerState } from '../../../src/lib/consumers/state.ts';
-import type { Master } from '../../../src/lib/core/master.ts';
-import type { Prepare } from '../../../src/lib/core/protocol.ts';
+
 import type {
   SettingsRequest,
   SortedFilter,
 } from '../../../src/lib/protocol/consumers/settings.ts';
+import { getTable } from '../../../src/lib/server/consumers/replica.ts';
+import type { ConsumerState } from '../../../src/lib/server/consumers/state.ts';
+import type { Master } from '../../../src/lib/server/core/master.ts';
+import type { Prepare } from '../../../src/lib/server/core/protocol.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { Observer } from './checker.ts';

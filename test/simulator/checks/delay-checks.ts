@@ -2,20 +2,21 @@
  * Checks when messages are delivered: not before they are due, not during a pause, and at once to a long poll
  * afterwards. All times are those of a machine's wall clock.
  */
-import { DelayedCount } from '../../../src/lib/consumers/delayed-count.ts';
-import type { DeliveryId } from '../../../src/lib/consumers/delivery.ts';
-import { catchStop, MeteredLog } from '../../../src/lib/consumers/metered-log.ts';
-import type { PullRequest } from '../../../src/lib/consumers/pull.ts';
+
+import { TagFilter } from '../../../src/lib/protocol/tags/tags.ts';
+import { DelayedCount } from '../../../src/lib/server/consumers/delayed-count.ts';
+import type { DeliveryId } from '../../../src/lib/server/consumers/delivery.ts';
+import { catchStop, MeteredLog } from '../../../src/lib/server/consumers/metered-log.ts';
+import type { PullRequest } from '../../../src/lib/server/consumers/pull.ts';
 import {
   type ConsumerState,
   DELAYED,
   IN_FLIGHT,
   type OpenMessage,
   READY,
-} from '../../../src/lib/consumers/state.ts';
-import type { Log } from '../../../src/lib/core/log/log.ts';
-import type { Master } from '../../../src/lib/core/master.ts';
-import { TagFilter } from '../../../src/lib/protocol/tags/tags.ts';
+} from '../../../src/lib/server/consumers/state.ts';
+import type { Log } from '../../../src/lib/server/core/log/log.ts';
+import type { Master } from '../../../src/lib/server/core/master.ts';
 import type { Received } from '../clients/pull-server.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';

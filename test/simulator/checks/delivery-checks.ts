@@ -1,12 +1,12 @@
 /** Checks what a worker is promised about each delivery: its attempts and its key. */
 
-import type { Consumer } from '../../../src/lib/consumers/consumer.ts';
-import { getCoordinator } from '../../../src/lib/consumers/coordinator.ts';
-import type { DeliveryId } from '../../../src/lib/consumers/delivery.ts';
-import { getTable } from '../../../src/lib/consumers/replica.ts';
-import { type ConsumerState, IN_FLIGHT } from '../../../src/lib/consumers/state.ts';
-import type { Master } from '../../../src/lib/core/master.ts';
-import type { Prepare } from '../../../src/lib/core/protocol.ts';
+import type { Consumer } from '../../../src/lib/server/consumers/consumer.ts';
+import { getCoordinator } from '../../../src/lib/server/consumers/coordinator.ts';
+import type { DeliveryId } from '../../../src/lib/server/consumers/delivery.ts';
+import { getTable } from '../../../src/lib/server/consumers/replica.ts';
+import { type ConsumerState, IN_FLIGHT } from '../../../src/lib/server/consumers/state.ts';
+import type { Master } from '../../../src/lib/server/core/master.ts';
+import type { Prepare } from '../../../src/lib/server/core/protocol.ts';
 import type { Received } from '../clients/pull-server.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';

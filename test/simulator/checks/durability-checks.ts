@@ -8,8 +8,8 @@
  * master has it). From then on the guarantee `holds`. It becomes `void` permanently once its
  * assumptions are violated.
  */
-import type { Accepted } from '../../../src/lib/core/appends.ts';
-import { type Ballot, compareBallots } from '../../../src/lib/core/ballot.ts';
+import type { Accepted } from '../../../src/lib/server/core/appends.ts';
+import { type Ballot, compareBallots } from '../../../src/lib/server/core/ballot.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { Observer, SentAppends } from './checker.ts';

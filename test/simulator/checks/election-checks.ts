@@ -4,17 +4,21 @@
  * against that independent record.
  */
 
-import { type Ballot, compareBallots, isSameBallot } from '../../../src/lib/core/ballot.ts';
-import type { Master } from '../../../src/lib/core/master.ts';
-import { compareLists, isVoter, type MemberList } from '../../../src/lib/core/member-list.ts';
+import { type Ballot, compareBallots, isSameBallot } from '../../../src/lib/server/core/ballot.ts';
+import type { Master } from '../../../src/lib/server/core/master.ts';
+import {
+  compareLists,
+  isVoter,
+  type MemberList,
+} from '../../../src/lib/server/core/member-list.ts';
 import type {
   Ack,
   Frame,
   HeartbeatRequest,
   HeartbeatResponse,
-} from '../../../src/lib/core/protocol.ts';
-import type { Rejection } from '../../../src/lib/core/rejection.ts';
-import type { FrameResponse } from '../../../src/lib/core/secondary.ts';
+} from '../../../src/lib/server/core/protocol.ts';
+import type { Rejection } from '../../../src/lib/server/core/rejection.ts';
+import type { FrameResponse } from '../../../src/lib/server/core/secondary.ts';
 import { TIMES } from '../world/config.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';

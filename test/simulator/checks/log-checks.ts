@@ -3,13 +3,13 @@
  * master accepts it, and inspects each node after every event. An entry's id is its seq and the
  * ballot of the master that wrote it.
  */
-import type { Accepted } from '../../../src/lib/core/appends.ts';
-import { BUFFERED_MESSAGES_MAX } from '../../../src/lib/core/log/hold-back.ts';
-import type { Log } from '../../../src/lib/core/log/log.ts';
-import type { Master } from '../../../src/lib/core/master.ts';
-import type { Node } from '../../../src/lib/core/node.ts';
-import type { Frame } from '../../../src/lib/core/protocol.ts';
-import type { FrameResponse } from '../../../src/lib/core/secondary.ts';
+import type { Accepted } from '../../../src/lib/server/core/appends.ts';
+import { BUFFERED_MESSAGES_MAX } from '../../../src/lib/server/core/log/hold-back.ts';
+import type { Log } from '../../../src/lib/server/core/log/log.ts';
+import type { Master } from '../../../src/lib/server/core/master.ts';
+import type { Node } from '../../../src/lib/server/core/node.ts';
+import type { Frame } from '../../../src/lib/server/core/protocol.ts';
+import type { FrameResponse } from '../../../src/lib/server/core/secondary.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Observer, SentAppends } from './checker.ts';
 import { must, mustEqual } from './invariant-ids.ts';

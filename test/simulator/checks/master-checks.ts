@@ -3,20 +3,21 @@
  * From that independent record it checks which acks a master counts, when it acknowledges clients,
  * and when it accepts appends.
  */
-import type { Accepted } from '../../../src/lib/core/appends.ts';
-import type { Ballot } from '../../../src/lib/core/ballot.ts';
-import type { Waiter } from '../../../src/lib/core/concerns/write-concern.ts';
-import type { Master } from '../../../src/lib/core/master.ts';
+
+import type { SecondaryHealth } from '../../../src/lib/protocol/cluster/secondary-health.ts';
+import type { Accepted } from '../../../src/lib/server/core/appends.ts';
+import type { Ballot } from '../../../src/lib/server/core/ballot.ts';
+import type { Waiter } from '../../../src/lib/server/core/concerns/write-concern.ts';
+import type { Master } from '../../../src/lib/server/core/master.ts';
 import type {
   Ack,
   Frame,
   HeartbeatRequest,
   HeartbeatResponse,
   Prepare,
-} from '../../../src/lib/core/protocol.ts';
-import type { Rejection } from '../../../src/lib/core/rejection.ts';
-import type { FrameResponse } from '../../../src/lib/core/secondary.ts';
-import type { SecondaryHealth } from '../../../src/lib/protocol/cluster/secondary-health.ts';
+} from '../../../src/lib/server/core/protocol.ts';
+import type { Rejection } from '../../../src/lib/server/core/rejection.ts';
+import type { FrameResponse } from '../../../src/lib/server/core/secondary.ts';
 import { TIMES, WAITING_MAX } from '../world/config.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';

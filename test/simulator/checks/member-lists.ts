@@ -8,7 +8,7 @@ import {
   firstDisk,
   firstList,
   type MemberList,
-} from '../../../src/lib/core/member-list.ts';
+} from '../../../src/lib/server/core/member-list.ts';
 import { addressOf } from '../world/config.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';

@@ -3,11 +3,15 @@
  * ignores requests for other incarnations.
  */
 
-import type { Ballot } from '../../../src/lib/core/ballot.ts';
-import type { MemberList } from '../../../src/lib/core/member-list.ts';
-import type { Frame, HeartbeatRequest, HeartbeatResponse } from '../../../src/lib/core/protocol.ts';
-import type { Rejection } from '../../../src/lib/core/rejection.ts';
-import type { FrameResponse } from '../../../src/lib/core/secondary.ts';
+import type { Ballot } from '../../../src/lib/server/core/ballot.ts';
+import type { MemberList } from '../../../src/lib/server/core/member-list.ts';
+import type {
+  Frame,
+  HeartbeatRequest,
+  HeartbeatResponse,
+} from '../../../src/lib/server/core/protocol.ts';
+import type { Rejection } from '../../../src/lib/server/core/rejection.ts';
+import type { FrameResponse } from '../../../src/lib/server/core/secondary.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { Observer } from './checker.ts';

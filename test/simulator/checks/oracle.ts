@@ -3,9 +3,9 @@
  * that called the core would share its bugs.
  */
 
-import type { Ballot } from '../../../src/lib/core/ballot.ts';
-import type { EpochStart } from '../../../src/lib/core/log/epochs.ts';
 import type { WriteConcern } from '../../../src/lib/protocol/appends/write-concern-value.ts';
+import type { Ballot } from '../../../src/lib/server/core/ballot.ts';
+import type { EpochStart } from '../../../src/lib/server/core/log/epochs.ts';
 
 /** The smallest number of nodes that is more than half. */
 export function majorityOf(nodes: number): number {

@@ -1,7 +1,7 @@
 /** Checks the rate limits against the deliveries of each master, on its monotonic clock. */
-import { getTable } from '../../../src/lib/consumers/replica.ts';
-import type { ConsumerState } from '../../../src/lib/consumers/state.ts';
-import type { Master } from '../../../src/lib/core/master.ts';
+import { getTable } from '../../../src/lib/server/consumers/replica.ts';
+import type { ConsumerState } from '../../../src/lib/server/consumers/state.ts';
+import type { Master } from '../../../src/lib/server/core/master.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { Observer } from './checker.ts';

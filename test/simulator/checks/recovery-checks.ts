@@ -3,14 +3,14 @@
  * and which log it adopts.
  */
 
-import { type Ballot, NO_BALLOT } from '../../../src/lib/core/ballot.ts';
-import type { Master } from '../../../src/lib/core/master.ts';
+import { type Ballot, NO_BALLOT } from '../../../src/lib/server/core/ballot.ts';
+import type { Master } from '../../../src/lib/server/core/master.ts';
 import type {
   Frame,
   HeartbeatRequest,
   HeartbeatResponse,
   Prepare,
-} from '../../../src/lib/core/protocol.ts';
+} from '../../../src/lib/server/core/protocol.ts';
 import { REFUSED } from '../world/connection-errors.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';

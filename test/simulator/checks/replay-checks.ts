@@ -3,10 +3,14 @@
  * `consumer-checks.ts` checks the deliveries that follow.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { RetryRequest } from '../../../src/lib/consumers/commands.ts';
-import { catchStop, type Metered, MeteredLog } from '../../../src/lib/consumers/metered-log.ts';
-import { beginListing, type Pending } from '../../../src/lib/consumers/pending.ts';
-import { beginKeyPreview, beginPreview } from '../../../src/lib/consumers/preview.ts';
+import type { RetryRequest } from '../../../src/lib/server/consumers/commands.ts';
+import {
+  catchStop,
+  type Metered,
+  MeteredLog,
+} from '../../../src/lib/server/consumers/metered-log.ts';
+import { beginListing, type Pending } from '../../../src/lib/server/consumers/pending.ts';
+import { beginKeyPreview, beginPreview } from '../../../src/lib/server/consumers/preview.ts';
 import {
   DEAD,
   DELAYED,
@@ -14,8 +18,12 @@ import {
   type OpenMessage,
   READY,
   wasDelivered,
-} from '../../../src/lib/consumers/state.ts';
-import { completeCount, copyConsumer, readCounts } from '../../../src/lib/consumers/status.ts';
+} from '../../../src/lib/server/consumers/state.ts';
+import {
+  completeCount,
+  copyConsumer,
+  readCounts,
+} from '../../../src/lib/server/consumers/status.ts';
 import type { Target } from '../clients/consumer-controller.ts';
 import { uncounted } from '../world/block-meter.ts';
 import type { World } from '../world/world.ts';

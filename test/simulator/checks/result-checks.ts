@@ -1,5 +1,5 @@
 /** Checks that a worker's result does not outlive its input. The model decides what a replay is, not the master's mark. */
-import type { Accepted } from '../../../src/lib/core/appends.ts';
+import type { Accepted } from '../../../src/lib/server/core/appends.ts';
 import type { Received } from '../clients/pull-server.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';

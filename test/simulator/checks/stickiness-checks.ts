@@ -4,9 +4,13 @@
  * transferring leadership.
  */
 
-import { type Ballot, isSameBallot } from '../../../src/lib/core/ballot.ts';
-import type { Frame, HeartbeatRequest, HeartbeatResponse } from '../../../src/lib/core/protocol.ts';
-import type { Rejection } from '../../../src/lib/core/rejection.ts';
+import { type Ballot, isSameBallot } from '../../../src/lib/server/core/ballot.ts';
+import type {
+  Frame,
+  HeartbeatRequest,
+  HeartbeatResponse,
+} from '../../../src/lib/server/core/protocol.ts';
+import type { Rejection } from '../../../src/lib/server/core/rejection.ts';
 import { TIMES } from '../world/config.ts';
 import { REFUSED } from '../world/connection-errors.ts';
 import type { Machine } from '../world/machine.ts';

@@ -3,15 +3,15 @@
  * acknowledged entry may be missing only if every node that stored it lost its data or did not
  * respond.
  */
-import type { Accepted } from '../../../src/lib/core/appends.ts';
-import { type Ballot, NO_BALLOT } from '../../../src/lib/core/ballot.ts';
-import type { Log } from '../../../src/lib/core/log/log.ts';
-import type { Master } from '../../../src/lib/core/master.ts';
+import type { Accepted } from '../../../src/lib/server/core/appends.ts';
+import { type Ballot, NO_BALLOT } from '../../../src/lib/server/core/ballot.ts';
+import type { Log } from '../../../src/lib/server/core/log/log.ts';
+import type { Master } from '../../../src/lib/server/core/master.ts';
 import type {
   HeartbeatRequest,
   HeartbeatResponse,
   Prepare,
-} from '../../../src/lib/core/protocol.ts';
+} from '../../../src/lib/server/core/protocol.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { Call, Checker, Observer, SentAppends } from './checker.ts';

@@ -1,11 +1,11 @@
 /**
  * Checks trims against consumers: what a master skips during its term, and what a takeover loses.
  */
-import { getTable } from '../../../src/lib/consumers/replica.ts';
-import type { ConsumerState } from '../../../src/lib/consumers/state.ts';
-import type { Master } from '../../../src/lib/core/master.ts';
-import type { Node } from '../../../src/lib/core/node.ts';
-import type { Prepare } from '../../../src/lib/core/protocol.ts';
+import { getTable } from '../../../src/lib/server/consumers/replica.ts';
+import type { ConsumerState } from '../../../src/lib/server/consumers/state.ts';
+import type { Master } from '../../../src/lib/server/core/master.ts';
+import type { Node } from '../../../src/lib/server/core/node.ts';
+import type { Prepare } from '../../../src/lib/server/core/protocol.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { Observer } from './checker.ts';

@@ -1,9 +1,12 @@
 /** Compares `readyLagMs`, `rateLimited` and `lastPullAgoMs` with a master's log and the pulls that it has served. */
-import type { Consumer } from '../../../src/lib/consumers/consumer.ts';
-import { catchStop, MeteredLog } from '../../../src/lib/consumers/metered-log.ts';
-import { DELAYED, READY } from '../../../src/lib/consumers/state.ts';
-import { readWorkerStatus, type WorkerStatus } from '../../../src/lib/consumers/worker-status.ts';
-import type { Master } from '../../../src/lib/core/master.ts';
+import type { Consumer } from '../../../src/lib/server/consumers/consumer.ts';
+import { catchStop, MeteredLog } from '../../../src/lib/server/consumers/metered-log.ts';
+import { DELAYED, READY } from '../../../src/lib/server/consumers/state.ts';
+import {
+  readWorkerStatus,
+  type WorkerStatus,
+} from '../../../src/lib/server/consumers/worker-status.ts';
+import type { Master } from '../../../src/lib/server/core/master.ts';
 import { uncounted } from '../world/block-meter.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';

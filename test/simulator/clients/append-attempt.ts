@@ -2,14 +2,16 @@
  * One request of an `AppendClient` at one machine. It is both the driver and the route of the core's
  * `Placement`, and has `AttemptChecks` check every call between them.
  */
-import type { AppendLookup } from '../../../src/lib/core/append-lookup.ts';
-import type { Disposition } from '../../../src/lib/core/append-queue.ts';
-import type { Accepted, AppendRequest } from '../../../src/lib/core/appends.ts';
-import type { ConfirmEnd } from '../../../src/lib/core/concerns/read-index.ts';
-import type { WaitEnd, Waiter } from '../../../src/lib/core/concerns/write-concern.ts';
-import { packMessages } from '../../../src/lib/core/log/messages.ts';
-import type { Master } from '../../../src/lib/core/master.ts';
-import type { Node } from '../../../src/lib/core/node.ts';
+
+import type { WriteConcern } from '../../../src/lib/protocol/appends/write-concern-value.ts';
+import type { AppendLookup } from '../../../src/lib/server/core/append-lookup.ts';
+import type { Disposition } from '../../../src/lib/server/core/append-queue.ts';
+import type { Accepted, AppendRequest } from '../../../src/lib/server/core/appends.ts';
+import type { ConfirmEnd } from '../../../src/lib/server/core/concerns/read-index.ts';
+import type { WaitEnd, Waiter } from '../../../src/lib/server/core/concerns/write-concern.ts';
+import { packMessages } from '../../../src/lib/server/core/log/messages.ts';
+import type { Master } from '../../../src/lib/server/core/master.ts';
+import type { Node } from '../../../src/lib/server/core/node.ts';
 import {
   Placement,
   type PlacementClient,
@@ -18,9 +20,8 @@ import {
   REJECTION_WAIT_MS,
   type StoredAppends,
   type WaitListener,
-} from '../../../src/lib/core/placement.ts';
-import type { Rejection } from '../../../src/lib/core/rejection.ts';
-import type { WriteConcern } from '../../../src/lib/protocol/appends/write-concern-value.ts';
+} from '../../../src/lib/server/core/placement.ts';
+import type { Rejection } from '../../../src/lib/server/core/rejection.ts';
 import { AttemptChecks, needsLeadershipCheck } from '../checks/attempt-checks.ts';
 import { must } from '../checks/invariant-ids.ts';
 import { AppendServer, MeteredLookup, type ServedRequest } from '../world/append-server.ts';

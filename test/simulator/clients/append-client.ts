@@ -5,10 +5,11 @@
  *
  * With workloads, some requests are pipelined behind another, and some reuse the key of another.
  */
-import type { Accepted } from '../../../src/lib/core/appends.ts';
-import { packMessages } from '../../../src/lib/core/log/messages.ts';
-import type { Master } from '../../../src/lib/core/master.ts';
+
 import type { WriteConcern } from '../../../src/lib/protocol/appends/write-concern-value.ts';
+import type { Accepted } from '../../../src/lib/server/core/appends.ts';
+import { packMessages } from '../../../src/lib/server/core/log/messages.ts';
+import type { Master } from '../../../src/lib/server/core/master.ts';
 import { isResult } from '../checks/consumer-checks.ts';
 import { mustEqual } from '../checks/invariant-ids.ts';
 import type { Operation } from '../checks/linearizer.ts';

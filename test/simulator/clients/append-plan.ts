@@ -1,5 +1,5 @@
 /** The options of a simulated append, beyond its messages, keys and write concern. */
-import type { ResultInputs } from '../../../src/lib/core/result-input.ts';
+import type { ResultInputs } from '../../../src/lib/server/core/result-input.ts';
 import type { World } from '../world/world.ts';
 import type { Received } from './pull-server.ts';
 import type { Unless } from './tag-workload.ts';

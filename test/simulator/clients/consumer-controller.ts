@@ -3,20 +3,20 @@
  * to any master, also a deposed one. A reset is retried with its key, sometimes after it has succeeded.
  */
 
-import { runCommand } from '../../../src/lib/consumers/access.ts';
+import type { SettingsRequest } from '../../../src/lib/protocol/consumers/settings.ts';
+import { runCommand } from '../../../src/lib/server/consumers/access.ts';
 import {
   type Changed,
   putConsumer,
   resetConsumer,
   setPaused,
-} from '../../../src/lib/consumers/commands.ts';
-import type { Consumer } from '../../../src/lib/consumers/consumer.ts';
-import { getTable } from '../../../src/lib/consumers/replica.ts';
-import type { ResetRequest, ResetTarget } from '../../../src/lib/consumers/reset.ts';
-import type { ConsumerState } from '../../../src/lib/consumers/state.ts';
-import type { Master } from '../../../src/lib/core/master.ts';
-import type { Rejection } from '../../../src/lib/core/rejection.ts';
-import type { SettingsRequest } from '../../../src/lib/protocol/consumers/settings.ts';
+} from '../../../src/lib/server/consumers/commands.ts';
+import type { Consumer } from '../../../src/lib/server/consumers/consumer.ts';
+import { getTable } from '../../../src/lib/server/consumers/replica.ts';
+import type { ResetRequest, ResetTarget } from '../../../src/lib/server/consumers/reset.ts';
+import type { ConsumerState } from '../../../src/lib/server/consumers/state.ts';
+import type { Master } from '../../../src/lib/server/core/master.ts';
+import type { Rejection } from '../../../src/lib/server/core/rejection.ts';
 import type { Model } from '../checks/definition-checks.ts';
 import { must } from '../checks/invariant-ids.ts';
 import { idAt } from '../checks/log-checks.ts';

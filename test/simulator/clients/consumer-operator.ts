@@ -3,11 +3,11 @@
  * `PUT` or the first `DELETE` reaches only a master that is about to be replaced.
  */
 
-import { runCommand } from '../../../src/lib/consumers/access.ts';
-import { deleteConsumer, putConsumer } from '../../../src/lib/consumers/commands.ts';
-import { getCoordinator } from '../../../src/lib/consumers/coordinator.ts';
-import type { Master } from '../../../src/lib/core/master.ts';
 import { DEFAULT_SETTINGS } from '../../../src/lib/protocol/consumers/settings.ts';
+import { runCommand } from '../../../src/lib/server/consumers/access.ts';
+import { deleteConsumer, putConsumer } from '../../../src/lib/server/consumers/commands.ts';
+import { getCoordinator } from '../../../src/lib/server/consumers/coordinator.ts';
+import type { Master } from '../../../src/lib/server/core/master.ts';
 import type { Machine } from '../world/machine.ts';
 import type { ConsumerWorkload } from './consumer-workers.ts';
 

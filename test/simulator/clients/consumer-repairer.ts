@@ -2,18 +2,27 @@
  * An operator who replays, retries and discards the messages of a running consumer, and replaces its filter.
  * Replays and retries may take several turns, between which the workers, trims and other requests continue.
  */
-import { type Command, runCommand, withConsumer } from '../../../src/lib/consumers/access.ts';
-import { replayConsumer, retryMessages, setFilter } from '../../../src/lib/consumers/commands.ts';
-import { deriveIdPrefix } from '../../../src/lib/consumers/idempotency-keys.ts';
+
+import type { SortedFilter } from '../../../src/lib/protocol/consumers/settings.ts';
+import { TagFilter } from '../../../src/lib/protocol/tags/tags.ts';
+import {
+  type Command,
+  runCommand,
+  withConsumer,
+} from '../../../src/lib/server/consumers/access.ts';
+import {
+  replayConsumer,
+  retryMessages,
+  setFilter,
+} from '../../../src/lib/server/consumers/commands.ts';
+import { deriveIdPrefix } from '../../../src/lib/server/consumers/idempotency-keys.ts';
 import {
   catchStop,
   LOADS_MAX,
   MeteredLog,
   Paused,
-} from '../../../src/lib/consumers/metered-log.ts';
-import type { ReplayRequest } from '../../../src/lib/consumers/replay.ts';
-import type { SortedFilter } from '../../../src/lib/protocol/consumers/settings.ts';
-import { TagFilter } from '../../../src/lib/protocol/tags/tags.ts';
+} from '../../../src/lib/server/consumers/metered-log.ts';
+import type { ReplayRequest } from '../../../src/lib/server/consumers/replay.ts';
 import type { Model } from '../checks/definition-checks.ts';
 import { must } from '../checks/invariant-ids.ts';
 import { matchesFilter } from '../checks/oracle.ts';

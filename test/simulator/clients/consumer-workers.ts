@@ -5,17 +5,17 @@
  * In those with replays they also send acks again, seconds later.
  */
 
-import { runCommand, withConsumer } from '../../../src/lib/consumers/access.ts';
-import { putConsumer, retryMessages } from '../../../src/lib/consumers/commands.ts';
-import type { DeliveryId, Nack, Snooze } from '../../../src/lib/consumers/delivery.ts';
-import { MeteredLog, WORK_MAX } from '../../../src/lib/consumers/metered-log.ts';
-import type { Rejection } from '../../../src/lib/core/rejection.ts';
 import {
   DEFAULT_SETTINGS,
   pickSettings,
   SETTINGS,
   type SettingsRequest,
 } from '../../../src/lib/protocol/consumers/settings.ts';
+import { runCommand, withConsumer } from '../../../src/lib/server/consumers/access.ts';
+import { putConsumer, retryMessages } from '../../../src/lib/server/consumers/commands.ts';
+import type { DeliveryId, Nack, Snooze } from '../../../src/lib/server/consumers/delivery.ts';
+import { MeteredLog, WORK_MAX } from '../../../src/lib/server/consumers/metered-log.ts';
+import type { Rejection } from '../../../src/lib/server/core/rejection.ts';
 import type { Observer } from '../checks/checker.ts';
 import { ConsumerChecks, isResult, resultText } from '../checks/consumer-checks.ts';
 import { DefinitionChecks } from '../checks/definition-checks.ts';

@@ -1,25 +1,25 @@
 /** Runs the core's `Pull` on a simulated machine, as `POST /consumers/{name}/pull` does on a real one. */
 
-import type { Consumer } from '../../../src/lib/consumers/consumer.ts';
-import { getCoordinator } from '../../../src/lib/consumers/coordinator.ts';
-import type { Delivery } from '../../../src/lib/consumers/delivery.ts';
-import { deriveIdempotencyKey } from '../../../src/lib/consumers/idempotency-keys.ts';
+import type { Consumer } from '../../../src/lib/server/consumers/consumer.ts';
+import { getCoordinator } from '../../../src/lib/server/consumers/coordinator.ts';
+import type { Delivery } from '../../../src/lib/server/consumers/delivery.ts';
+import { deriveIdempotencyKey } from '../../../src/lib/server/consumers/idempotency-keys.ts';
 import {
   catchStop,
   LOADS_MAX,
   MeteredLog,
   Paused,
-} from '../../../src/lib/consumers/metered-log.ts';
+} from '../../../src/lib/server/consumers/metered-log.ts';
 import {
   type PollOptions,
   Pull,
   type PullReport,
   type PullRequest,
   type PullWait,
-} from '../../../src/lib/consumers/pull.ts';
-import { isInReplayedRange } from '../../../src/lib/consumers/replayed-ranges.ts';
-import type { Master } from '../../../src/lib/core/master.ts';
-import type { Rejection } from '../../../src/lib/core/rejection.ts';
+} from '../../../src/lib/server/consumers/pull.ts';
+import { isInReplayedRange } from '../../../src/lib/server/consumers/replayed-ranges.ts';
+import type { Master } from '../../../src/lib/server/core/master.ts';
+import type { Rejection } from '../../../src/lib/server/core/rejection.ts';
 import type { PullRecord } from '../checks/consumer-checks.ts';
 import type { Model } from '../checks/definition-checks.ts';
 import { must } from '../checks/invariant-ids.ts';

@@ -2,12 +2,13 @@
  * Gives messages tags and appends conditions, and reads with filters at every node. Both are checked
  * against the tags that the clients sent, without any index.
  */
-import type { Accepted } from '../../../src/lib/core/appends.ts';
-import type { Log } from '../../../src/lib/core/log/log.ts';
-import type { Rejection } from '../../../src/lib/core/rejection.ts';
-import { type After, Condition } from '../../../src/lib/core/tags/condition.ts';
-import { TagSearch } from '../../../src/lib/core/tags/tag-search.ts';
+
 import { TagFilter } from '../../../src/lib/protocol/tags/tags.ts';
+import type { Accepted } from '../../../src/lib/server/core/appends.ts';
+import type { Log } from '../../../src/lib/server/core/log/log.ts';
+import type { Rejection } from '../../../src/lib/server/core/rejection.ts';
+import { type After, Condition } from '../../../src/lib/server/core/tags/condition.ts';
+import { TagSearch } from '../../../src/lib/server/core/tags/tag-search.ts';
 import type { Observer, SentAppends } from '../checks/checker.ts';
 import { must, mustEqual } from '../checks/invariant-ids.ts';
 import { idAt, textAt } from '../checks/log-checks.ts';

@@ -5,15 +5,15 @@
  * committed entries is never reset by a truncation while the durability guarantee holds.
  */
 
-import { TailCursor } from '../../../src/lib/core/concerns/tail-cursor.ts';
-import type { Log } from '../../../src/lib/core/log/log.ts';
-import type { LogPosition } from '../../../src/lib/core/log/log-position.ts';
-import type { Node } from '../../../src/lib/core/node.ts';
 import {
   type ReadConcern,
   visibleLengthFor,
 } from '../../../src/lib/protocol/reads/read-concern.ts';
-import { seededRandom } from '../../../src/lib/runtime/random.ts';
+import { TailCursor } from '../../../src/lib/server/core/concerns/tail-cursor.ts';
+import type { Log } from '../../../src/lib/server/core/log/log.ts';
+import type { LogPosition } from '../../../src/lib/server/core/log/log-position.ts';
+import type { Node } from '../../../src/lib/server/core/node.ts';
+import { seededRandom } from '../../../src/lib/server/runtime/random.ts';
 import type { Observer } from '../checks/checker.ts';
 import { must, mustEqual } from '../checks/invariant-ids.ts';
 import { hasEntry, idAt } from '../checks/log-checks.ts';

@@ -1,5 +1,5 @@
 /** Which simulations use tags and consumers, and the random choices of those workloads. */
-import { seededRandom } from '../../../src/lib/runtime/random.ts';
+import { seededRandom } from '../../../src/lib/server/runtime/random.ts';
 
 /**
  * A workload changes the order of all later events. Lower seeds have none, because the mutants and

@@ -2,7 +2,7 @@
  * Disrupts the bootstrap of the log. Before a log exists, and just after the first election,
  * machines crash with or without their disks, pause or are partitioned, a few milliseconds apart.
  */
-import { seededRandom } from '../../../src/lib/runtime/random.ts';
+import { seededRandom } from '../../../src/lib/server/runtime/random.ts';
 import type { World } from '../world/world.ts';
 import { pause, restart } from './nemesis.ts';
 

@@ -2,7 +2,7 @@
  * Cache misses: in some simulations disks seal tiny segments, so that most entries are cold and a
  * master must prefetch them before it sends them.
  */
-import { seededRandom } from '../../../src/lib/runtime/random.ts';
+import { seededRandom } from '../../../src/lib/server/runtime/random.ts';
 import { SimColdLog } from '../world/sim-cold-log.ts';
 
 /**

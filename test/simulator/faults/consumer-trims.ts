@@ -4,11 +4,11 @@
  * filter matches nothing.
  */
 
-import { getCoordinator } from '../../../src/lib/consumers/coordinator.ts';
 import {
   type ConsumerSettings,
   DEFAULT_SETTINGS,
 } from '../../../src/lib/protocol/consumers/settings.ts';
+import { getCoordinator } from '../../../src/lib/server/consumers/coordinator.ts';
 import { Choices, FIRST_WORKLOAD_SEED } from '../clients/workloads.ts';
 import { findConsumer } from '../world/find-consumer.ts';
 import type { Machine } from '../world/machine.ts';

@@ -3,7 +3,7 @@
  * disks, or an unreachable master. They use their own random sequence and occur only for some
  * seeds.
  */
-import { seededRandom } from '../../../src/lib/runtime/random.ts';
+import { seededRandom } from '../../../src/lib/server/runtime/random.ts';
 import type { World } from '../world/world.ts';
 import { restart } from './nemesis.ts';
 

@@ -3,9 +3,9 @@
  * wrong machine.
  */
 
-import { BUFFERED_MESSAGES_MAX } from '../../../src/lib/core/log/hold-back.ts';
-import { packMessages } from '../../../src/lib/core/log/messages.ts';
-import type { Master } from '../../../src/lib/core/master.ts';
+import { BUFFERED_MESSAGES_MAX } from '../../../src/lib/server/core/log/hold-back.ts';
+import { packMessages } from '../../../src/lib/server/core/log/messages.ts';
+import type { Master } from '../../../src/lib/server/core/master.ts';
 import { must, mustEqual } from '../checks/invariant-ids.ts';
 import { buildFrame } from '../world/frames.ts';
 import type { Machine } from '../world/machine.ts';

@@ -2,8 +2,8 @@
  * Trims logs in a third of the simulations, through small retention limits and through client
  * requests.
  */
-import { KEEP_ALL, type RetentionLimits } from '../../../src/lib/core/retention.ts';
-import { seededRandom } from '../../../src/lib/runtime/random.ts';
+import { KEEP_ALL, type RetentionLimits } from '../../../src/lib/server/core/retention.ts';
+import { seededRandom } from '../../../src/lib/server/runtime/random.ts';
 import { must } from '../checks/invariant-ids.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';

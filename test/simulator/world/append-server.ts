@@ -2,16 +2,16 @@
  * The append route of one incarnation. It runs the core's queue and placement as `api/append/` does,
  * except that a node that is not the master redirects instead of forwarding.
  */
-import { AppendLookup, type LookupRequest } from '../../../src/lib/core/append-lookup.ts';
+import { AppendLookup, type LookupRequest } from '../../../src/lib/server/core/append-lookup.ts';
 import {
   AppendQueue,
   type Disposition,
   QueuedAppend,
   type QueueHost,
   SLICE_MS,
-} from '../../../src/lib/core/append-queue.ts';
-import type { Step } from '../../../src/lib/core/log/block-queue.ts';
-import type { Node } from '../../../src/lib/core/node.ts';
+} from '../../../src/lib/server/core/append-queue.ts';
+import type { Step } from '../../../src/lib/server/core/log/block-queue.ts';
+import type { Node } from '../../../src/lib/server/core/node.ts';
 import { must } from '../checks/invariant-ids.ts';
 import { countBlocks } from './block-meter.ts';
 import type { Machine } from './machine.ts';

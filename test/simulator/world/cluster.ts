@@ -2,8 +2,8 @@
  * The differences between the two kinds of cluster: with a fixed master (`fixed-cluster.ts`) and
  * with elections (`elected-cluster.ts`). The rest of the simulator uses only this interface.
  */
-import type { Master } from '../../../src/lib/core/master.ts';
-import type { NodeConfig } from '../../../src/lib/core/node-ports.ts';
+import type { Master } from '../../../src/lib/server/core/master.ts';
+import type { NodeConfig } from '../../../src/lib/server/core/node-ports.ts';
 import type { Checker, Observer } from '../checks/checker.ts';
 import type { FaultProfile } from '../faults/fault-profile.ts';
 import type { Machine } from './machine.ts';

@@ -1,5 +1,5 @@
 /** The node configuration that all simulations share. */
-import type { NodeConfig } from '../../../src/lib/core/node-ports.ts';
+import type { NodeConfig } from '../../../src/lib/server/core/node-ports.ts';
 
 export const TIMES = {
   electionTimeoutMs: 3000,

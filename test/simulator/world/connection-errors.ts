@@ -1,5 +1,5 @@
 /** Connection errors as the calling node sees them. */
-import { isDown } from '../../../src/lib/replication/unreachable.ts';
+import { isDown } from '../../../src/lib/server/replication/unreachable.ts';
 
 /** Classifies this error code with the production code, wrapped as `fetch` would throw it. */
 function connectionError(code: string): { readonly reason: string; readonly isDown: boolean } {

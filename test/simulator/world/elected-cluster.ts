@@ -1,8 +1,8 @@
 /** A cluster whose members elect their master. */
 
-import type { Master } from '../../../src/lib/core/master.ts';
-import { isVoter } from '../../../src/lib/core/member-list.ts';
-import type { NodeConfig } from '../../../src/lib/core/node-ports.ts';
+import type { Master } from '../../../src/lib/server/core/master.ts';
+import { isVoter } from '../../../src/lib/server/core/member-list.ts';
+import type { NodeConfig } from '../../../src/lib/server/core/node-ports.ts';
 import type { Checker, Observer } from '../checks/checker.ts';
 import { ElectionChecks } from '../checks/election-checks.ts';
 import { diskId, MemberLists } from '../checks/member-lists.ts';

@@ -1,9 +1,9 @@
 /** Frames as they arrive from the network, encoded and decoded by the production code. */
-import { WHOLE_LIST } from '../../../src/lib/core/log/epochs.ts';
-import type { Master } from '../../../src/lib/core/master.ts';
-import type { Frame, OutgoingFrame, Prepare } from '../../../src/lib/core/protocol.ts';
-import type { Secondary } from '../../../src/lib/core/secondary.ts';
-import { encodeFrame, readFrame } from '../../../src/lib/wire/frame.ts';
+import { WHOLE_LIST } from '../../../src/lib/server/core/log/epochs.ts';
+import type { Master } from '../../../src/lib/server/core/master.ts';
+import type { Frame, OutgoingFrame, Prepare } from '../../../src/lib/server/core/protocol.ts';
+import type { Secondary } from '../../../src/lib/server/core/secondary.ts';
+import { encodeFrame, readFrame } from '../../../src/lib/server/wire/frame.ts';
 
 /** Epochs per frame: so few that most epoch lists are sent in parts. */
 export const FRAME_EPOCHS_MAX = 2;

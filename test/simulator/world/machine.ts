@@ -4,18 +4,22 @@
  * or drift, and its disk syncs can hang.
  */
 
-import { Coordinator } from '../../../src/lib/consumers/coordinator.ts';
-import { ConsumerReplica } from '../../../src/lib/consumers/replica.ts';
-import type { Ballot } from '../../../src/lib/core/ballot.ts';
-import { type Journal, MEMORY } from '../../../src/lib/core/log/journal.ts';
-import { Log } from '../../../src/lib/core/log/log.ts';
-import type { ServiceHost } from '../../../src/lib/core/master-service.ts';
-import { Node } from '../../../src/lib/core/node.ts';
-import type { NodeConfig } from '../../../src/lib/core/node-ports.ts';
-import type { Frame, HeartbeatRequest, HeartbeatResponse } from '../../../src/lib/core/protocol.ts';
-import type { Rejection } from '../../../src/lib/core/rejection.ts';
-import { LINGER } from '../../../src/lib/core/replication/linger.ts';
-import type { FrameResponse } from '../../../src/lib/core/secondary.ts';
+import { Coordinator } from '../../../src/lib/server/consumers/coordinator.ts';
+import { ConsumerReplica } from '../../../src/lib/server/consumers/replica.ts';
+import type { Ballot } from '../../../src/lib/server/core/ballot.ts';
+import { type Journal, MEMORY } from '../../../src/lib/server/core/log/journal.ts';
+import { Log } from '../../../src/lib/server/core/log/log.ts';
+import type { ServiceHost } from '../../../src/lib/server/core/master-service.ts';
+import { Node } from '../../../src/lib/server/core/node.ts';
+import type { NodeConfig } from '../../../src/lib/server/core/node-ports.ts';
+import type {
+  Frame,
+  HeartbeatRequest,
+  HeartbeatResponse,
+} from '../../../src/lib/server/core/protocol.ts';
+import type { Rejection } from '../../../src/lib/server/core/rejection.ts';
+import { LINGER } from '../../../src/lib/server/core/replication/linger.ts';
+import type { FrameResponse } from '../../../src/lib/server/core/secondary.ts';
 import { must } from '../checks/invariant-ids.ts';
 import { countBlocks } from './block-meter.ts';
 import { MEMBERS_DIGEST, masterConfig } from './config.ts';

@@ -4,21 +4,21 @@
  * sent the request, even if the node has replaced or dropped it since.
  */
 
-import { getTable } from '../../../src/lib/consumers/replica.ts';
-import type { TableSnapshot } from '../../../src/lib/consumers/table.ts';
-import type { Master } from '../../../src/lib/core/master.ts';
-import type { NodeEffects } from '../../../src/lib/core/node-ports.ts';
+import { getTable } from '../../../src/lib/server/consumers/replica.ts';
+import type { TableSnapshot } from '../../../src/lib/server/consumers/table.ts';
+import type { Master } from '../../../src/lib/server/core/master.ts';
+import type { NodeEffects } from '../../../src/lib/server/core/node-ports.ts';
 import type {
   Ack,
   Frame,
   HeartbeatRequest,
   HeartbeatResponse,
   OutgoingFrame,
-} from '../../../src/lib/core/protocol.ts';
-import type { LogEvent } from '../../../src/lib/core/rejection.ts';
-import { WINDOW_FRAMES_MAX } from '../../../src/lib/core/replication/outgoing-stream.ts';
-import type { FrameResponse } from '../../../src/lib/core/secondary.ts';
-import { parseTableSnapshot } from '../../../src/lib/wire/consumer-table.ts';
+} from '../../../src/lib/server/core/protocol.ts';
+import type { LogEvent } from '../../../src/lib/server/core/rejection.ts';
+import { WINDOW_FRAMES_MAX } from '../../../src/lib/server/core/replication/outgoing-stream.ts';
+import type { FrameResponse } from '../../../src/lib/server/core/secondary.ts';
+import { parseTableSnapshot } from '../../../src/lib/server/wire/consumer-table.ts';
 import type { Call } from '../checks/checker.ts';
 import { must } from '../checks/invariant-ids.ts';
 import { uncounted } from './block-meter.ts';

@@ -3,7 +3,8 @@
  * tests of the core decide when a prefetch completes and which blocks are damaged.
  */
 import assert from 'node:assert/strict';
-import type { LogKeys } from '../../../src/lib/core/keys/log-keys.ts';
+import { bytesOfKey } from '../../../src/lib/protocol/appends/key-rules.ts';
+import type { LogKeys } from '../../../src/lib/server/core/keys/log-keys.ts';
 import {
   type Chunk,
   fill,
@@ -11,12 +12,15 @@ import {
   newestTimestamp,
   shortened,
   sizeBefore,
-} from '../../../src/lib/core/log/chunk.ts';
-import type { TagSpan } from '../../../src/lib/core/log/cold-log.ts';
-import { type ColdBlock, type ColdLog, DamagedError } from '../../../src/lib/core/log/cold-log.ts';
-import { WHOLE_LIST } from '../../../src/lib/core/log/epochs.ts';
-import type { Log } from '../../../src/lib/core/log/log.ts';
-import { bytesOfKey } from '../../../src/lib/protocol/appends/key-rules.ts';
+} from '../../../src/lib/server/core/log/chunk.ts';
+import type { TagSpan } from '../../../src/lib/server/core/log/cold-log.ts';
+import {
+  type ColdBlock,
+  type ColdLog,
+  DamagedError,
+} from '../../../src/lib/server/core/log/cold-log.ts';
+import { WHOLE_LIST } from '../../../src/lib/server/core/log/epochs.ts';
+import type { Log } from '../../../src/lib/server/core/log/log.ts';
 import { isCached, recordLoad } from './block-meter.ts';
 import { roundTrip } from './frames.ts';
 

@@ -3,21 +3,21 @@
  * next incarnation replays the remaining records.
  */
 
-import type { TableSnapshot, TableStore } from '../../../src/lib/consumers/table.ts';
-import { type Ballot, NO_BALLOT, newerBallot } from '../../../src/lib/core/ballot.ts';
-import type { EntryKeys } from '../../../src/lib/core/keys/idempotency.ts';
-import { createLogKeys, type LogKeys } from '../../../src/lib/core/keys/log-keys.ts';
-import type { EpochStart } from '../../../src/lib/core/log/epochs.ts';
-import type { Journal } from '../../../src/lib/core/log/journal.ts';
-import { Log, type LogBase } from '../../../src/lib/core/log/log.ts';
+import type { TableSnapshot, TableStore } from '../../../src/lib/server/consumers/table.ts';
+import { type Ballot, NO_BALLOT, newerBallot } from '../../../src/lib/server/core/ballot.ts';
+import type { EntryKeys } from '../../../src/lib/server/core/keys/idempotency.ts';
+import { createLogKeys, type LogKeys } from '../../../src/lib/server/core/keys/log-keys.ts';
+import type { EpochStart } from '../../../src/lib/server/core/log/epochs.ts';
+import type { Journal } from '../../../src/lib/server/core/log/journal.ts';
+import { Log, type LogBase } from '../../../src/lib/server/core/log/log.ts';
 import {
   copyMessages,
   type PackedMessages,
   sliceMessages,
-} from '../../../src/lib/core/log/messages.ts';
-import type { Restored } from '../../../src/lib/core/log/replica.ts';
-import type { MemberList, MemberStore } from '../../../src/lib/core/member-list.ts';
-import { parseTableSnapshot } from '../../../src/lib/wire/consumer-table.ts';
+} from '../../../src/lib/server/core/log/messages.ts';
+import type { Restored } from '../../../src/lib/server/core/log/replica.ts';
+import type { MemberList, MemberStore } from '../../../src/lib/server/core/member-list.ts';
+import { parseTableSnapshot } from '../../../src/lib/server/wire/consumer-table.ts';
 import type { SimColdLog } from './sim-cold-log.ts';
 
 type Record =

@@ -3,9 +3,9 @@
  * simulated network, disks and nemesis that are all driven by one seed.
  */
 
-import type { Faults } from '../../../src/lib/core/faults.ts';
-import type { RetentionLimits } from '../../../src/lib/core/retention.ts';
-import { seededRandom } from '../../../src/lib/runtime/random.ts';
+import type { Faults } from '../../../src/lib/server/core/faults.ts';
+import type { RetentionLimits } from '../../../src/lib/server/core/retention.ts';
+import { seededRandom } from '../../../src/lib/server/runtime/random.ts';
 import { Checker } from '../checks/checker.ts';
 import { Linearizer } from '../checks/linearizer.ts';
 import { AppendClient } from '../clients/append-client.ts';

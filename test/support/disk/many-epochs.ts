@@ -3,9 +3,9 @@
  */
 import { closeSync, mkdirSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import { packMessages } from '../../../src/lib/core/log/messages.ts';
-import { FORMAT, HEADER_DEFAULTS } from '../../../src/lib/storage/record.ts';
-import { RecordBuffer } from '../../../src/lib/storage/record-buffer.ts';
+import { packMessages } from '../../../src/lib/server/core/log/messages.ts';
+import { FORMAT, HEADER_DEFAULTS } from '../../../src/lib/server/storage/record.ts';
+import { RecordBuffer } from '../../../src/lib/server/storage/record-buffer.ts';
 
 const PIECE_BYTES = 4 * 1024 * 1024;
 

@@ -1,7 +1,7 @@
 /** An HTTP proxy or load balancer in front of nodes, closed after the test. */
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
 import type { TestContext } from 'node:test';
-import { listen } from '../../lib/http/listen.ts';
+import { listen } from '../../lib/server/http/listen.ts';
 
 interface ProxyOptions {
   /**

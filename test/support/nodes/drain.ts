@@ -1,6 +1,6 @@
 /** Shows that a node stops without waiting for its drain timeout, by making that timeout endless. */
 import assert from 'node:assert/strict';
-import { DRAIN_MS } from '../../../src/lib/runtime/process/lifecycle.ts';
+import { DRAIN_MS } from '../../../src/lib/server/runtime/process/lifecycle.ts';
 import { isBun } from '../runtime.ts';
 import { waitFor } from '../wait.ts';
 import type { NodeProcess } from './node-process.ts';

@@ -1,8 +1,8 @@
 /** The data directory of an in-process node. Unlike a node's own storage, it never exits the process. */
-import type { NodeConfig } from '../../../src/lib/runtime/config/config.ts';
-import type { Logger } from '../../../src/lib/runtime/logging/logger.ts';
-import { DISK, type Disk } from '../../../src/lib/storage/disk.ts';
-import { openStorage, type Storage } from '../../../src/lib/storage/storage.ts';
+import type { NodeConfig } from '../../../src/lib/server/runtime/config/config.ts';
+import type { Logger } from '../../../src/lib/server/runtime/logging/logger.ts';
+import { DISK, type Disk } from '../../../src/lib/server/storage/disk.ts';
+import { openStorage, type Storage } from '../../../src/lib/server/storage/storage.ts';
 
 /** Opens `DATA_DIR`; null if it is not set. A disk failure is logged as a defect, which fails the test. */
 export async function openLocalStorage(

@@ -7,8 +7,8 @@
  */
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
-import { TagSearch } from '../../../src/lib/core/tags/tag-search.ts';
-import { SealedLog } from '../../../src/lib/storage/sealed/sealed-log.ts';
+import { TagSearch } from '../../../src/lib/server/core/tags/tag-search.ts';
+import { SealedLog } from '../../../src/lib/server/storage/sealed/sealed-log.ts';
 import type { Work, WorkReport } from './work.ts';
 
 const READ_MS = 1;

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { ProblemError, type Receipt, type WriteConcern } from '../../../client.ts';
 import { isIdempotencyKey } from '../../protocol/appends/key-rules.ts';
-import { printableJson } from '../../runtime/logging/printable.ts';
+import { printableJson } from '../../server/runtime/logging/printable.ts';
 import { Appender } from '../appender.ts';
 import { readInputLines, splitIntoBatches } from '../batches.ts';
 import { createClient, NODES, suggestDemo, TOKEN_NOTE } from '../cluster.ts';

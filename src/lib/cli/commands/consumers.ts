@@ -1,7 +1,7 @@
 /** `replicated-log consumers`: lists the consumers, or runs an action on one. */
 import type { ConsumerInfo, ReplicatedLogClient, Retry } from '../../../client.ts';
 import { isRetryable } from '../../sdk/client/errors.ts';
-import { parseConsumerName } from '../../wire/consumer-requests.ts';
+import { parseConsumerName } from '../../server/wire/consumer-requests.ts';
 import { createClient, explainNoAnswer, NODES, THRESHOLDS, TOKEN_NOTE } from '../cluster.ts';
 import type { Call, Command, Options } from '../command.ts';
 import {

@@ -1,6 +1,6 @@
 /** `replicated-log health`: prints the state of all nodes as a table. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { escapeControls, printableJson } from '../../runtime/logging/printable.ts';
+import { escapeControls, printableJson } from '../../server/runtime/logging/printable.ts';
 import { exitOnBrokenPipe } from '../broken-pipe.ts';
 import { NODES, suggestDemo, TOKEN_NOTE } from '../cluster.ts';
 import { type ClusterReport, fetchReport } from '../cluster-report.ts';

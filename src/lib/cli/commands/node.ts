@@ -3,7 +3,7 @@
  * `src/secondary.ts` do.
  */
 import { watchParent } from '../../launcher/parent.ts';
-import { nodeHelp } from '../../runtime/config/help/variables.ts';
+import { nodeHelp } from '../../server/runtime/config/help/variables.ts';
 import type { Command, Options } from '../command.ts';
 
 /** Defines the command that runs a node in this role. */
@@ -21,7 +21,7 @@ function nodeCommand(
 
     async run(call) {
       // Imported lazily, so that other commands do not load the server.
-      const { startFrom } = await import('../../runtime/start.ts');
+      const { startFrom } = await import('../../server/runtime/start.ts');
       // A node of `demo` shuts down gracefully with its parent.
       watchParent(() => process.kill(process.pid, 'SIGTERM'));
       if (call.isJson) process.env.LOG_FORMAT = 'json';

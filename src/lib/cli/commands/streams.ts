@@ -5,9 +5,9 @@
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Logger } from '../../runtime/logging/logger.ts';
-import { disablePretenuring } from '../../runtime/process/gc-tuning.ts';
-import { handleSignals, supportNohup } from '../../runtime/process/signals.ts';
+import { Logger } from '../../server/runtime/logging/logger.ts';
+import { disablePretenuring } from '../../server/runtime/process/gc-tuning.ts';
+import { handleSignals, supportNohup } from '../../server/runtime/process/signals.ts';
 import type { StreamsOptions } from '../../streams/gateway.ts';
 import type { Connect } from '../../streams/log-tailer.ts';
 import { createClient, envVar, NODES } from '../cluster.ts';

@@ -1,6 +1,6 @@
 /** `replicated-log tail`: prints the last messages and follows the log, across node failures. */
 import type { LogReset } from '../../../client.ts';
-import { printableJson } from '../../runtime/logging/printable.ts';
+import { printableJson } from '../../server/runtime/logging/printable.ts';
 import { exitOnBrokenPipe } from '../broken-pipe.ts';
 import { createClient, NODES, TOKEN_NOTE } from '../cluster.ts';
 import type { Command } from '../command.ts';

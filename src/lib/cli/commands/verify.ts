@@ -1,7 +1,7 @@
 /** `replicated-log verify`: checks a backup or a stopped node's directory, without changing it. */
 import { join } from 'node:path';
-import { EXIT_DAMAGED, EXIT_IO } from '../../storage/disk.ts';
-import type { Verified } from '../../storage/verify/verify.ts';
+import { EXIT_DAMAGED, EXIT_IO } from '../../server/storage/disk.ts';
+import type { Verified } from '../../server/storage/verify/verify.ts';
 import type { Command } from '../command.ts';
 import { CommandError, EXIT, note, UsageError } from '../errors.ts';
 import { formatCount, printResult, StatusLine } from '../output.ts';
@@ -37,7 +37,7 @@ Exits with 0 if DIR is intact, 65 if a file is damaged or missing or DIR has no 
 
 async function verifyWithProgress(path: string): Promise<Verified> {
   // Imported lazily, so that other commands do not load the storage.
-  const { verifyDirectory } = await import('../../storage/verify/verify.ts');
+  const { verifyDirectory } = await import('../../server/storage/verify/verify.ts');
   const status = new StatusLine();
   const onProgress = (done: number, total: number) =>
     status.show(`verifying segment ${done + 1} of ${total}`);

@@ -3,7 +3,7 @@ import {
   CTRL_C_DEBOUNCE_MS,
   closeLostTerminalsOnExit,
   openTerminals,
-} from '../../runtime/process/signals.ts';
+} from '../../server/runtime/process/signals.ts';
 
 interface Handlers {
   /** Called for the first signal, and for its copies. */

@@ -3,7 +3,7 @@
  * has one. A test that is killed cannot clean up, so each node then removes that directory and exits.
  */
 import { rmSync } from 'node:fs';
-import { startFrom } from '../../runtime/start.ts';
+import { startFrom } from '../../server/runtime/start.ts';
 import { watchParent } from '../parent.ts';
 
 const [, , temporaryDirectory] = process.argv;

@@ -2,9 +2,9 @@
 
 import { resolve } from 'node:path';
 import { inspect } from 'node:util';
-import { SETTINGS } from '../../runtime/config/settings.ts';
 import { rejectUnknownOptions } from '../../sdk/client/arguments.ts';
 import { isWithinEditDistance } from '../../sdk/client/edit-distance.ts';
+import { SETTINGS } from '../../server/runtime/config/settings.ts';
 
 /** Each node is a process, and no test needs more. */
 const NODES_MAX = 9;

@@ -48,7 +48,9 @@ export interface Receipt {
 }
 
 export type WriteConcern = import('../../sdk/client/responses.ts').WriteConcern;
-export type Faults = import('../../core/faults.ts').Faults & { readonly partitionMs?: number };
+export type Faults = import('../../server/core/faults.ts').Faults & {
+  readonly partitionMs?: number;
+};
 
 /** The fields of an item of `GET /consumers` that the web UI shows. */
 export interface ConsumerStatus {
@@ -95,7 +97,7 @@ export interface PositionPreview {
   dropped?: number;
 }
 
-export type PendingState = import('../../consumers/pending.ts').PendingState;
+export type PendingState = import('../../server/consumers/pending.ts').PendingState;
 
 /** Selects pending messages. An empty field selects all. */
 export interface PendingQuery {

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import type { ReplicatedLogClient } from '../../../../src/client.ts';
-import { seededRandom } from '../../../../src/lib/runtime/random.ts';
+import { seededRandom } from '../../../../src/lib/server/runtime/random.ts';
 import {
   backUp,
   copyDirectory,

@@ -1,7 +1,7 @@
 /** Random calls of several clients, and their record. */
 import type { ReplicatedLogClient } from '../../../../src/client.ts';
 import { EventLog } from '../../../../src/events.ts';
-import { seededRandom } from '../../../../src/lib/runtime/random.ts';
+import { seededRandom } from '../../../../src/lib/server/runtime/random.ts';
 import { range } from '../../../support/range.ts';
 import {
   applyChange,

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { describeTlsError } from '../../../../src/lib/protocol/outbound/tls-errors.ts';
-import { describeFailure } from '../../../../src/lib/replication/peer-rpc.ts';
+import { describeFailure } from '../../../../src/lib/server/replication/peer-rpc.ts';
 
 const coded = (code: string, more = {}) => Object.assign(new Error(code), { code, ...more });
 const failed = (cause: unknown) => new TypeError('fetch failed', { cause });

@@ -1,15 +1,15 @@
 /** The rules for tags, their sizes, and the evaluation of filters. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { placesMatching } from '../../../../src/lib/core/tags/index-match.ts';
 import {
   brokenTagRule,
   haveSameTags,
   isTagString,
   sizeOfTags,
 } from '../../../../src/lib/protocol/tags/tags.ts';
+import { placesMatching } from '../../../../src/lib/server/core/tags/index-match.ts';
 import { range } from '../../../support/range.ts';
-import { filterOf } from '../../core/tags/support.ts';
+import { filterOf } from '../../server/core/tags/support.ts';
 
 describe('a tag', () => {
   it('may have 1 to 255 bytes of UTF-8', () => {

@@ -13,7 +13,7 @@ import {
   type Post,
 } from '../../../../src/lib/sdk/client/line-stream/bulk-stream.ts';
 import { DEADLINE_MS, waitFor } from '../../../support/wait.ts';
-import { serve } from '../../replication/serve.ts';
+import { serve } from '../../server/replication/serve.ts';
 
 /** The client's `performance.now()`, which only pongs advance. */
 let nowMs = 0;

@@ -42,7 +42,7 @@ describe('newKey', () => {
   });
 
   it('generates different keys in the clones of a startup snapshot, even if no time has passed', async (t) => {
-    const contents = `import { newKey } from './src/lib/client/append/idempotency-key.ts';
+    const contents = `import { newKey } from './src/lib/sdk/client/append/idempotency-key.ts';
       Date.now = () => 0;
       newKey();
       require('node:v8').startupSnapshot.setDeserializeMainFunction(() => console.log(newKey()));`;

@@ -6,7 +6,7 @@
  */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { seededRandom } from '../../../../src/lib/runtime/random.ts';
+import { seededRandom } from '../../../../src/lib/server/runtime/random.ts';
 import { isInDepth } from '../../../support/depth.ts';
 import { Cluster } from './cluster.ts';
 import { Member } from './member.ts';

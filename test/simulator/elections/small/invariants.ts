@@ -3,7 +3,7 @@
  * stays true. The checks use only what members expose and output, not their beliefs about each
  * other.
  */
-import { type Ballot, compareBallots } from '../../../../src/lib/core/ballot.ts';
+import { type Ballot, compareBallots } from '../../../../src/lib/server/core/ballot.ts';
 import { must, mustEqual } from '../../checks/invariant-ids.ts';
 import type { View } from './member.ts';
 import type { Event, Output } from './messages.ts';

@@ -4,17 +4,17 @@
  * stepped in isolation. All its state is in its fields.
  */
 
-import { type Ballot, NO_BALLOT } from '../../../../src/lib/core/ballot.ts';
-import { Log } from '../../../../src/lib/core/log/log.ts';
-import { packMessages } from '../../../../src/lib/core/log/messages.ts';
-import { Replica } from '../../../../src/lib/core/log/replica.ts';
-import type { Master } from '../../../../src/lib/core/master.ts';
-import { Node } from '../../../../src/lib/core/node.ts';
-import type { NodeEffects } from '../../../../src/lib/core/node-ports.ts';
-import type { HeartbeatRequest, OutgoingFrame } from '../../../../src/lib/core/protocol.ts';
-import type { LogEvent } from '../../../../src/lib/core/rejection.ts';
-import type { FrameResponse } from '../../../../src/lib/core/secondary.ts';
-import { encodeFrame, parseFrame } from '../../../../src/lib/wire/frame.ts';
+import { type Ballot, NO_BALLOT } from '../../../../src/lib/server/core/ballot.ts';
+import { Log } from '../../../../src/lib/server/core/log/log.ts';
+import { packMessages } from '../../../../src/lib/server/core/log/messages.ts';
+import { Replica } from '../../../../src/lib/server/core/log/replica.ts';
+import type { Master } from '../../../../src/lib/server/core/master.ts';
+import { Node } from '../../../../src/lib/server/core/node.ts';
+import type { NodeEffects } from '../../../../src/lib/server/core/node-ports.ts';
+import type { HeartbeatRequest, OutgoingFrame } from '../../../../src/lib/server/core/protocol.ts';
+import type { LogEvent } from '../../../../src/lib/server/core/rejection.ts';
+import type { FrameResponse } from '../../../../src/lib/server/core/secondary.ts';
+import { encodeFrame, parseFrame } from '../../../../src/lib/server/wire/frame.ts';
 import { idAt, textAt } from '../../checks/log-checks.ts';
 import { electionConfig, MEMBERS_DIGEST, masterConfig, TIMES } from '../../world/config.ts';
 import { exportLog } from '../../world/frames.ts';

@@ -1,6 +1,9 @@
 /** The messages, events and outputs of the model checker's members. All are plain data. */
-import type { HeartbeatRequest, HeartbeatResponse } from '../../../../src/lib/core/protocol.ts';
-import type { FrameResponse } from '../../../../src/lib/core/secondary.ts';
+import type {
+  HeartbeatRequest,
+  HeartbeatResponse,
+} from '../../../../src/lib/server/core/protocol.ts';
+import type { FrameResponse } from '../../../../src/lib/server/core/secondary.ts';
 
 /** The members. */
 export const IDS = ['a', 'b', 'c'];

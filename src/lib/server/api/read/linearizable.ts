@@ -1,0 +1,103 @@
+/**
+ * Linearizable reads (read index). Before a node responds, it verifies that there is no newer
+ * master, and that every entry acknowledged at `majority` before the request arrived is visible.
+ * The master confirms its leadership with the other members. Any other member fetches the read
+ * index from the master, and waits until that seq is visible locally.
+ */
+
+import { READ_WAIT_MS } from '../../../protocol/limits.ts';
+import { HttpProblem } from '../../../protocol/problems.ts';
+import type { ConfirmEnd } from '../../core/concerns/read-index.ts';
+import { parsePrefer } from '../../http/headers.ts';
+import { toHttpProblem } from '../../http/rejections.ts';
+import { whenClosed } from '../../http/server/closed.ts';
+import { positiveParameter } from '../../http/server/query.ts';
+import {
+  type HeaderList,
+  type RequestContext,
+  sendJson,
+} from '../../http/server/request-context.ts';
+import { JSON_ONLY, type Route, route } from '../../http/server/server.ts';
+import { type NodePort, requireMaster } from '../ports.ts';
+
+/**
+ * Fetches the read index: the length of the master's log, after a leadership check. Rejects with an
+ * `HttpProblem` if no master returns it within `timeoutMs`.
+ */
+export type MasterLength = (timeoutMs: number) => Promise<number>;
+
+/** How long a request waits, and its `Preference-Applied` header. */
+interface PreferredWait {
+  readonly waitMs: number;
+  readonly deadline: number;
+  readonly applied: HeaderList;
+}
+
+/** The wait of a request that has just arrived: from its `Prefer` header, or `READ_WAIT_MS`. */
+export function parseReadWait(port: NodePort, { req }: RequestContext): PreferredWait {
+  const preference = parsePrefer(req.headers.prefer);
+  const waitMs = preference?.waitMs ?? READ_WAIT_MS;
+  const applied = preference === null ? [] : ['Preference-Applied', preference.applied];
+  return { waitMs, deadline: port.now() + waitMs, applied };
+}
+
+/**
+ * Returns the read index (`length`) for a request that has just arrived, and how long the request
+ * may wait for it to become visible. Rejects with 503 `not-linearizable` on timeout.
+ */
+export async function getReadIndex(
+  port: NodePort,
+  masterLength: MasterLength | null,
+  context: RequestContext,
+): Promise<PreferredWait & { readonly length: number }> {
+  const wait = parseReadWait(port, context);
+  if (port.core.role === 'master') {
+    return { length: await confirmReadIndex(port, wait.deadline, context), ...wait };
+  }
+  if (masterLength === null) {
+    const detail =
+      "a secondary cannot serve 'readConcern=linearizable': send this read to the master";
+    throw new HttpProblem('bad-request', detail);
+  }
+  return { length: await masterLength(wait.waitMs), ...wait };
+}
+
+/**
+ * The length of the log when the request arrived. Resolves once a majority has confirmed this
+ * master.
+ */
+async function confirmReadIndex(
+  port: NodePort,
+  deadline: number,
+  { res }: RequestContext,
+): Promise<number> {
+  const { length } = port.core;
+  const master = requireMaster(port);
+  const end = await new Promise<ConfirmEnd>((resolve, reject) => {
+    const wait = master.confirmRead(deadline, port.now(), resolve);
+    port.after();
+    if ('kind' in wait) reject(toHttpProblem(wait));
+    else whenClosed(res, () => master.cancelRead(wait));
+  });
+  if (end === 'confirmed') return length;
+  if (end === 'stopping') throw new HttpProblem('shutting-down', 'this node is stopping');
+  throw new HttpProblem(
+    'not-linearizable',
+    end === 'fenced'
+      ? 'this node is no longer the master; read from another node'
+      : 'timed out waiting for a majority to confirm that this node is the master',
+  );
+}
+
+/**
+ * `GET /read-index`: the log length that must be visible before another member serves a
+ * linearizable read.
+ */
+export function readIndexRoute(port: NodePort): Route {
+  const handle = async (context: RequestContext) => {
+    const waitMs = positiveParameter(context.queryValues, 'waitMs', READ_WAIT_MS);
+    const length = await confirmReadIndex(port, port.now() + waitMs, context);
+    sendJson(context.res, 200, JSON.stringify({ length, epoch: port.core.epoch }));
+  };
+  return { ...route('GET', '/read-index', 'cluster', JSON_ONLY, handle), query: ['waitMs'] };
+}

@@ -1,0 +1,87 @@
+/**
+ * Protects the node and operator routes against CSRF and DNS rebinding when they require no token.
+ * Any web page can make the visitor's browser send requests to any address, including private ones.
+ * Three rules stop it:
+ *
+ * - Writes need a method or content type that triggers a CORS preflight, which succeeds only for
+ *   the other nodes of the cluster.
+ * - Browsers may not call the node-to-node GET routes, some of which change state.
+ * - With DNS rebinding the browser considers the page same-origin, but the `Host` header has a
+ *   public name, which is rejected.
+ */
+import type { IncomingMessage } from 'node:http';
+import { isIP } from 'node:net';
+import { hostname } from 'node:os';
+import { HttpProblem } from '../../../protocol/problems.ts';
+
+/** Domain suffixes of local networks, under which an outsider cannot register a name. */
+const LOCAL_SUFFIXES = [
+  ...['localhost', 'local', 'internal', 'home.arpa', 'lan', 'home', 'corp', 'intranet'],
+  ...['private', 'localdomain', 'fritz.box', 'ts.net'],
+];
+
+/**
+ * Marks a request as a program's, for nodes of every release. A page cannot set this header, and a
+ * browser sends it only together with `Sec-Fetch-Site`. The `fetch` of Node 20 always adds it, but
+ * that of Node 26 only over HTTPS and to loopback.
+ */
+export const NOT_A_BROWSER = { 'sec-fetch-mode': 'cors' } as const;
+
+/**
+ * Whether a browser sent the request. A same-origin GET has neither `Origin` nor, over plain HTTP,
+ * `Sec-Fetch-Site`. But it always has `Accept-Language` and `Accept-Encoding: deflate`, which a
+ * page cannot suppress. Node's `fetch` sends those two as well, so nodes add `NOT_A_BROWSER`.
+ * `User-Agent` proves nothing, because some browsers let a page set it.
+ */
+export function isBrowser({
+  headers,
+  method,
+}: Pick<IncomingMessage, 'headers' | 'method'>): boolean {
+  if (headers.origin !== undefined || headers['sec-fetch-site'] !== undefined) return true;
+  if (headers['accept-language'] === undefined || headers['sec-fetch-mode'] !== undefined)
+    return false;
+  // A write by a program that uses Node's `fetch`. A page can send this language only from a
+  // script, and then its writes have an `Origin`.
+  if (headers['accept-language'] === '*' && method !== 'GET' && method !== 'HEAD') return false;
+  return String(headers['accept-encoding']).includes('deflate');
+}
+
+/**
+ * Rejects a browser's request with 403, unless it comes from the node's own web UI or a permitted
+ * origin, or the user typed the URL.
+ */
+export function rejectCrossSite(
+  { headers, method }: Pick<IncomingMessage, 'headers' | 'method'>,
+  isPermitted: boolean,
+): void {
+  const { origin, host = '', 'sec-fetch-site': site } = headers;
+  const isTrusted = isPermitted || site === 'same-origin' || site === 'none';
+  // Without `Sec-Fetch-Site`, a cross-site write is caught by its content type: see
+  // `requireContentType`.
+  const mustRejectHere = site !== undefined || method === 'GET' || method === 'HEAD';
+  if (!isTrusted && mustRejectHere) {
+    throw new HttpProblem(
+      'foreign-page',
+      'this route is for nodes and operators; cross-site browser requests are not allowed',
+    );
+  }
+  // Over HTTPS the certificate proves the host name. Browsers send `Sec-Fetch-Site` only over HTTPS
+  // and to loopback.
+  const isHostVerified = origin === undefined ? site !== undefined : origin.startsWith('https://');
+  if (isHostVerified || isLocalName(host)) return;
+  throw new HttpProblem(
+    'foreign-page',
+    "over plain HTTP without a token, a browser must use the node's IP address or a local name, because any site could " +
+      `point ${host.slice(0, 100)} at this node (DNS rebinding). Use one of those, use https, or set CLUSTER_TOKEN`,
+  );
+}
+
+/** Whether a `Host` header has an IP address, or a name that an outsider cannot register. */
+export function isLocalName(host: string): boolean {
+  const name = host.toLowerCase().replace(/:\d*$/, '').replace(/\.$/, '');
+  if (name.startsWith('[') || isIP(name) !== 0 || !name.includes('.')) return true;
+  return (
+    name === hostname().toLowerCase() ||
+    LOCAL_SUFFIXES.some((suffix) => name.endsWith(`.${suffix}`))
+  );
+}
