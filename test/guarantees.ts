@@ -260,41 +260,41 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
   },
   'docs/reference/consumers.md#order-keys-take-turns': {
     'The first message of another order key starts within about 3 × (K + H) deliveries':
-      'test/lib/server/consumers/turns.test.ts: starts within 3 × (keys + handlers) starts, in every situation',
+      'test/lib/server/consumers/search/turns.test.ts: starts within 3 × (keys + handlers) starts, in every situation',
     'The bound of turns holds for 1,000 order keys':
-      'test/lib/server/consumers/turns.test.ts: starts within 3 × (keys + handlers) starts behind the most keys that take turns',
+      'test/lib/server/consumers/search/turns.test.ts: starts within 3 × (keys + handlers) starts behind the most keys that take turns',
     'An order key with a backlog keeps its turns on disk':
-      'test/lib/server/consumers/turns.test.ts: each get a turn within 4 × (keys + handlers) starts on disk',
+      'test/lib/server/consumers/search/turns.test.ts: each get a turn within 4 × (keys + handlers) starts on disk',
     'A job that has crashed a worker gets its last attempt while keys take turns':
-      'test/lib/server/consumers/turns.test.ts: keeps its turn if it has timed out, because the worker then frees its slots for it',
+      'test/lib/server/consumers/search/turns.test.ts: keeps its turn if it has timed out, because the worker then frees its slots for it',
     'Turns keep the reads from the disk few':
-      'test/lib/server/consumers/turns.test.ts: stay close together on disk, so that a block is loaded only a few times',
+      'test/lib/server/consumers/search/turns.test.ts: stay close together on disk, so that a block is loaded only a few times',
     '`readyLagMs` grows while too few workers take turns':
-      'test/lib/server/consumers/worker-status.test.ts: grows while more keys take turns than there are handlers',
+      'test/lib/server/consumers/status/worker-status.test.ts: grows while more keys take turns than there are handlers',
   },
   'docs/reference/consumers.md#message-status': {
     'A message is `finished` only if the consumer will not deliver it':
-      'test/lib/server/consumers/message-status-model.test.ts: the status of every message agrees with a model, and no finished message is delivered',
+      'test/lib/server/consumers/status/message-status-model.test.ts: the status of every message agrees with a model, and no finished message is delivered',
     'No failover contradicts the status of a message':
-      'test/lib/server/consumers/message-status.test.ts: waits until a majority has the ack and the entry, and has confirmed the master',
+      'test/lib/server/consumers/status/message-status.test.ts: waits until a majority has the ack and the entry, and has confirmed the master',
   },
   'docs/reference/consumers.md#rate-limits': {
     'Deliveries stay within `maxPerMinute`, and a backlog uses 90 % of it':
-      'test/lib/server/consumers/rate-limits.test.ts: keeps the bound in every interval, and uses 90 % of the limit if pulls are at most 25 ms apart',
+      'test/lib/server/consumers/delivery/rate-limits.test.ts: keeps the bound in every interval, and uses 90 % of the limit if pulls are at most 25 ms apart',
     'A new consumer starts at once, and its deliveries are evenly spaced':
-      'test/lib/server/consumers/rate-limits.test.ts: delivers the first message at once, and the next ones an interval apart',
+      'test/lib/server/consumers/delivery/rate-limits.test.ts: delivers the first message at once, and the next ones an interval apart',
     'Idle time is not saved up':
-      'test/lib/server/consumers/rate-limits.test.ts: does not save up idle time',
+      'test/lib/server/consumers/delivery/rate-limits.test.ts: does not save up idle time',
     '`maxPerKeyPerMinute` limits each order key, while other keys continue':
-      'test/lib/server/consumers/rate-limits.test.ts: spaces the messages of one key in their order, while other keys continue',
+      'test/lib/server/consumers/delivery/rate-limits.test.ts: spaces the messages of one key in their order, while other keys continue',
     'Messages without an order key have no limit per key':
-      'test/lib/server/consumers/rate-limits.test.ts: does not limit messages without a key',
+      'test/lib/server/consumers/delivery/rate-limits.test.ts: does not limit messages without a key',
     'A retry counts toward a limit, and waiting costs no attempt':
-      'test/lib/server/consumers/rate-limits.test.ts: counts retries too, and the wait costs no attempt',
+      'test/lib/server/consumers/delivery/rate-limits.test.ts: counts retries too, and the wait costs no attempt',
     'A changed limit applies at once':
-      'test/lib/server/consumers/rate-limits.test.ts: applies a raised limit at once',
+      'test/lib/server/consumers/delivery/rate-limits.test.ts: applies a raised limit at once',
     'A new master waits for one interval':
-      'test/lib/server/consumers/rate-limits.test.ts: makes a new master wait for one interval',
+      'test/lib/server/consumers/delivery/rate-limits.test.ts: makes a new master wait for one interval',
     'A worker prefetches nothing from a consumer that has a limit':
       'test/client/consume/rates.slow.test.ts: keeps a worker from prefetching',
   },
@@ -406,9 +406,9 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
     'An alert fires before retention drops a job':
       'test/processes/monitoring/early-alerts.slow.test.ts: fires before RETAIN_MS drops a stuck job',
     'A snoozed job counts as unfinished':
-      'test/lib/server/consumers/oldest-unfinished.test.ts: counts from its append if it is snoozed',
+      'test/lib/server/consumers/status/oldest-unfinished.test.ts: counts from its append if it is snoozed',
     'A wait within `delayMs` raises no alert':
-      'test/lib/server/consumers/oldest-unfinished.test.ts: counts only what delayMs leaves of the limit in ms',
+      'test/lib/server/consumers/status/oldest-unfinished.test.ts: counts only what delayMs leaves of the limit in ms',
     'An alert fires before the log is full':
       'test/processes/monitoring/early-alerts.slow.test.ts: fires before the log reaches its limit',
     'A metric shows the free space of the disk':

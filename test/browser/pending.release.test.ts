@@ -6,7 +6,7 @@ import {
   OPEN_MAX,
   TABLE_OPEN_MAX,
 } from '../../src/lib/protocol/consumers/limits.ts';
-import { explainStop } from '../../src/lib/server/consumers/warnings.ts';
+import { explainStop } from '../../src/lib/server/consumers/status/warnings.ts';
 import { missingHistory } from '../releases/history.ts';
 import { assertStatus, mustAppend, post, put, request } from '../support/http/client.ts';
 import { startCluster } from '../support/nodes/local.ts';

@@ -1,7 +1,11 @@
 /** A valid consumer table of log L, with one message in flight and one dead letter. */
 
-import { type ConsumerChange, DEAD, IN_FLIGHT } from '../../src/lib/server/consumers/state.ts';
-import type { TableSnapshot } from '../../src/lib/server/consumers/table.ts';
+import {
+  type ConsumerChange,
+  DEAD,
+  IN_FLIGHT,
+} from '../../src/lib/server/consumers/table/state.ts';
+import type { TableSnapshot } from '../../src/lib/server/consumers/table/table.ts';
 import { BASE_SETTINGS } from './server/consumers/consumer-harness.ts';
 
 export const CHANGE: ConsumerChange = {

@@ -2,13 +2,13 @@
 import type { Bugs } from './mutant.ts';
 
 export const CONSUMER_BUGS: Bugs = {
-  'server/consumers/pull.ts': {
+  'server/consumers/delivery/pull.ts': {
     'consumers: a settlement does not wait for a majority': {
       text: 'if (ack.length + nack.length + extend.length + release.length + snooze.length > 0)',
       replacement: 'if (false)',
       breaks: ['acks-are-final', 'attempts-reach-workers'],
       test: [
-        'server/consumers/pull.test.ts',
+        'server/consumers/delivery/pull.test.ts',
         'waits for a majority even if its settlement changes nothing',
       ],
     },
@@ -48,20 +48,23 @@ export const CONSUMER_BUGS: Bugs = {
     'turns: prefetched messages lose their turn': {
       text: ' || wasPrefetched',
       breaks: [],
-      test: ['server/consumers/turns.test.ts', 'keeps its turn if it was prefetched'],
+      test: ['server/consumers/search/turns.test.ts', 'keeps its turn if it was prefetched'],
     },
     'turns: a released retry follows the prefetched messages': {
       text: 'timeoutPriority + message.attempts',
       replacement: 'timeoutPriority',
       breaks: [],
-      test: ['server/consumers/turns.test.ts', 'goes before those with fewer failed attempts'],
+      test: [
+        'server/consumers/search/turns.test.ts',
+        'goes before those with fewer failed attempts',
+      ],
     },
     'turns: a released message never yields': {
       text: 'releases > TURN_RELEASES_MAX',
       replacement: 'false',
       breaks: [],
       test: [
-        'server/consumers/turns.test.ts',
+        'server/consumers/search/turns.test.ts',
         'does not stop the others if it is released for ever',
       ],
     },
@@ -70,7 +73,7 @@ export const CONSUMER_BUGS: Bugs = {
       replacement: 'true',
       breaks: [],
       test: [
-        'server/consumers/turns.test.ts',
+        'server/consumers/search/turns.test.ts',
         'gets two deliveries in each turn if it has failed, however often it was released',
       ],
     },
@@ -78,14 +81,14 @@ export const CONSUMER_BUGS: Bugs = {
       text: 'this.#moveToDue(message, at)',
       replacement: 'this.#move(message, READY, at)',
       breaks: [],
-      test: ['server/consumers/turns.test.ts', 'goes before the waiting keys after a nack'],
+      test: ['server/consumers/search/turns.test.ts', 'goes before the waiting keys after a nack'],
     },
     'turns: the most keys leave no room for another': {
       text: 'this.#ready.size + 1',
       replacement: 'this.#ready.size',
       breaks: [],
       test: [
-        'server/consumers/turns.test.ts',
+        'server/consumers/search/turns.test.ts',
         'starts within the bound if every key is finished before its next message is passed',
       ],
     },
@@ -93,19 +96,19 @@ export const CONSUMER_BUGS: Bugs = {
       text: ', this.#host.blockTags',
       breaks: [],
       test: [
-        'server/consumers/turns.test.ts',
+        'server/consumers/search/turns.test.ts',
         'load each block at most once to find their next messages',
       ],
     },
   },
-  'server/consumers/retention.ts': {
+  'server/consumers/retention/retention.ts': {
     'consumers: a trimmed open message is not counted as skipped': {
       text: 'state.skipped += 1 + this.#host.finish(',
       replacement: 'state.skipped += this.#host.finish(',
       breaks: ['matches-are-delivered', 'keys-in-order'],
     },
   },
-  'server/consumers/order-keys.ts': {
+  'server/consumers/delivery/order-keys.ts': {
     'consumers: a new master does not know the keys of the open messages': {
       text: 'this.readAllKeys(log);\n    const tag',
       replacement: 'const tag',
@@ -116,12 +119,12 @@ export const CONSUMER_BUGS: Bugs = {
       text: ' || this.#freedEarlier.has(tag)',
       breaks: [],
       test: [
-        'server/consumers/turns.test.ts',
+        'server/consumers/search/turns.test.ts',
         'starts within the bound if every key is finished before its next message is passed',
       ],
     },
   },
-  'server/consumers/cursor.ts': {
+  'server/consumers/search/cursor.ts': {
     'consumers: a delivered message stays in the backlog': {
       text: 'state.ahead = Math.max(0, state.ahead - 1);',
       breaks: ['backlog-is-exact'],
@@ -144,7 +147,7 @@ export const CONSUMER_BUGS: Bugs = {
       replacement: 'if (newest === null)',
       breaks: ['acks-are-final'],
       test: [
-        'server/consumers/replication.test.ts',
+        'server/consumers/table/replication.test.ts',
         'keeps the local table unless another is newer',
       ],
     },
@@ -160,12 +163,12 @@ export const CONSUMER_BUGS: Bugs = {
       ],
     },
   },
-  'server/consumers/ready-queue.ts': {
+  'server/consumers/delivery/ready-queue.ts': {
     'turns: early turns have no limit': {
       text: 'this.#earlyDebt += 1;',
       breaks: [],
       test: [
-        'server/consumers/turns.test.ts',
+        'server/consumers/search/turns.test.ts',
         'starts within the bound if a few keys retry without a pause',
       ],
     },
@@ -173,14 +176,14 @@ export const CONSUMER_BUGS: Bugs = {
       text: 'EARLY_RESERVE_SHARE * this.size',
       replacement: '0',
       breaks: [],
-      test: ['server/consumers/turns.test.ts', 'goes first on disk, also late in a round'],
+      test: ['server/consumers/search/turns.test.ts', 'goes first on disk, also late in a round'],
     },
     'turns: early turns run out': {
       text: 'this.#earlyDebt - EARLY_TURN_RATIO',
       replacement: 'this.#earlyDebt',
       breaks: [],
       test: [
-        'server/consumers/turns.test.ts',
+        'server/consumers/search/turns.test.ts',
         'goes first in every round, if one of four deliveries is a retry',
       ],
     },
@@ -188,7 +191,7 @@ export const CONSUMER_BUGS: Bugs = {
       text: 'this.allowEarlyTurn(message);',
       breaks: [],
       test: [
-        'server/consumers/turns.test.ts',
+        'server/consumers/search/turns.test.ts',
         "goes before the waiting keys after a wait for its key's rate",
       ],
     },
@@ -211,7 +214,7 @@ export const CONSUMER_FAILOVER_BUGS: Bugs = {
       test: ['server/consumers/consumer.test.ts', 'counts, and is reported as expired'],
     },
   },
-  'server/consumers/idempotency-keys.ts': {
+  'server/consumers/delivery/idempotency-keys.ts': {
     'pulls: a key depends on the newest epoch': {
       text: 'findEpochStart(epochs, seq)',
       replacement: 'epochs.at(-1)',
@@ -222,22 +225,25 @@ export const CONSUMER_FAILOVER_BUGS: Bugs = {
       replacement: 'undefined',
       breaks: ['keys-identify-messages'],
       test: [
-        'server/consumers/idempotency-keys.test.ts',
+        'server/consumers/delivery/idempotency-keys.test.ts',
         'and the delivery id differ for a new message at a lost seq',
       ],
     },
   },
-  'server/consumers/pull.ts': {
+  'server/consumers/delivery/pull.ts': {
     'pulls: a pull takes messages during a leadership transfer': {
       text: 'if (this.#coordinator.isHandingOver)',
       replacement: 'if (false)',
       breaks: ['attempts-reach-workers'],
-      test: ['server/consumers/pull.test.ts', 'makes pulls wait until it fails'],
+      test: ['server/consumers/delivery/pull.test.ts', 'makes pulls wait until it fails'],
     },
     'pulls: a leadership transfer does not wait for unsent messages': {
       text: 'this.#coordinator.unsent.add(this);',
       breaks: ['attempts-reach-workers'],
-      test: ['server/consumers/pull.test.ts', 'is offered only when the taken messages are sent'],
+      test: [
+        'server/consumers/delivery/pull.test.ts',
+        'is offered only when the taken messages are sent',
+      ],
     },
     'pulls: a failed pull keeps its messages in flight': {
       text: 'release: this.#taken }',
@@ -253,7 +259,7 @@ export const CONSUMER_FAILOVER_BUGS: Bugs = {
       replacement: 'deliver)',
       breaks: ['timed-out-alone'],
       test: [
-        'server/consumers/pull.test.ts',
+        'server/consumers/delivery/pull.test.ts',
         'adds no timed-out message to those that it took before a pause',
       ],
     },

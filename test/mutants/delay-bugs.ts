@@ -2,7 +2,7 @@
 import type { Bugs } from './mutant.ts';
 
 export const DELAY_BUGS: Bugs = {
-  'server/consumers/due-times.ts': {
+  'server/consumers/delivery/due-times.ts': {
     'delays: a message is due 100 ms early': {
       text: 'entryTime + this.#state.settings.delayMs',
       replacement: 'entryTime + this.#state.settings.delayMs - 100',
@@ -13,7 +13,7 @@ export const DELAY_BUGS: Bugs = {
       replacement: 'const dueAt = 0;',
       breaks: ['delay-holds'],
       test: [
-        'server/consumers/delays.test.ts',
+        'server/consumers/delivery/delays.test.ts',
         'applies a new value to all messages that are not delivered yet',
       ],
     },
@@ -22,7 +22,7 @@ export const DELAY_BUGS: Bugs = {
       replacement: 'const waitMs = this.queue.nextDueAt - time;',
       breaks: ['polls-wake'],
       test: [
-        'server/consumers/delays.test.ts',
+        'server/consumers/delivery/delays.test.ts',
         'holds each match until its time plus the delay, and then wakes the long polls',
       ],
     },
@@ -39,7 +39,7 @@ export const DELAY_BUGS: Bugs = {
       text: 'if (this.#matchDueAt <= time) this.forgetNextMatch();',
       breaks: ['polls-wake', 'matches-are-delivered', 'convergence'],
       test: [
-        'server/consumers/delays.test.ts',
+        'server/consumers/delivery/delays.test.ts',
         'holds each match until its time plus the delay, and then wakes the long polls',
       ],
     },
@@ -52,7 +52,7 @@ export const DELAY_BUGS: Bugs = {
       test: ['server/consumers/consumer.test.ts', 'can set its own delay'],
     },
   },
-  'server/consumers/delayed-count.ts': {
+  'server/consumers/status/delayed-count.ts': {
     'delays: a match that has become due still counts as delayed': {
       text: 'this.#matches -= seqs.length;',
       breaks: ['delayed-is-exact'],
@@ -89,13 +89,13 @@ export const DELAY_BUGS: Bugs = {
       breaks: ['pause-holds'],
     },
   },
-  'server/consumers/matches.ts': {
+  'server/consumers/search/matches.ts': {
     'delays: a reset keeps the keys of the forgotten messages blocked': {
       text: 'this.#onChange); this.#finishMove();',
       replacement: 'this.#onChange); this.moves += 1; this.#dueTimes.forgetNextMatch();',
       breaks: ['backlog-is-exact', 'matches-are-delivered', 'keys-in-order'],
       test: [
-        'server/consumers/reset.test.ts',
+        'server/consumers/reset/reset.test.ts',
         'expires an ack that is still searching for the next message of its key',
       ],
     },
@@ -109,10 +109,13 @@ export const DELAY_BUGS: Bugs = {
       text: 'const doubled = retryMs * 2',
       replacement: 'const doubled = 1000 * 2',
       breaks: ['retry-delay-holds'],
-      test: ['server/consumers/delays.test.ts', 'is the delay after the first nack, and doubles'],
+      test: [
+        'server/consumers/delivery/delays.test.ts',
+        'is the delay after the first nack, and doubles',
+      ],
     },
   },
-  'server/consumers/stored-definition.ts': {
+  'server/consumers/table/stored-definition.ts': {
     'delays: a pause is not replicated': {
       text: '...(paused && { paused }),',
       breaks: ['pause-holds', 'definitions-are-final'],
@@ -128,7 +131,7 @@ export const DELAY_BUGS: Bugs = {
       text: 'if (settings.delayMs !== before.delayMs) consumer.reschedule(now);',
       breaks: ['polls-wake'],
       test: [
-        'server/consumers/delays.test.ts',
+        'server/consumers/delivery/delays.test.ts',
         'applies a new value to all messages that are not delivered yet',
       ],
     },
@@ -136,14 +139,14 @@ export const DELAY_BUGS: Bugs = {
       text: 'consumer.wake(); this.#logDefinition(isPaused',
       replacement: 'this.#logDefinition(isPaused',
       breaks: ['polls-wake'],
-      test: ['server/consumers/reset.test.ts', 'delivers nothing, and counts acks'],
+      test: ['server/consumers/reset/reset.test.ts', 'delivers nothing, and counts acks'],
     },
     'delays: a reset wakes no long poll': {
       text: 'consumer.restart(previous, now);',
       replacement: 'consumer.listeners.clear(); consumer.restart(previous, now);',
       breaks: ['polls-wake'],
       test: [
-        'server/consumers/reset.test.ts',
+        'server/consumers/reset/reset.test.ts',
         'forgets what is in flight, delayed or dead, and expires earlier ids',
       ],
     },
@@ -159,23 +162,23 @@ export const DELAY_BUGS: Bugs = {
       replacement: 'else onEnd(outcome);',
       breaks: ['definitions-are-final'],
       test: [
-        'server/consumers/reset.test.ts',
+        'server/consumers/reset/reset.test.ts',
         'succeeds when a majority has it, also when it is retried',
       ],
     },
   },
-  'server/consumers/table.ts': {
+  'server/consumers/table/table.ts': {
     'delays: a secondary acknowledges a reset before it has saved it': {
       text: 'const isRedefined = snapshot.definedAt !== this.head?.definedAt;',
       replacement: 'const isRedefined = this.head === null;',
       breaks: ['definitions-are-final'],
       test: [
-        'server/consumers/table.test.ts',
+        'server/consumers/table/table.test.ts',
         'saves definitions at once, and progress in the background',
       ],
     },
   },
-  'server/consumers/reset.ts': {
+  'server/consumers/reset/reset.ts': {
     'delays: an ack from before a reset counts': {
       text: 'const generation = state.generation + 1;',
       replacement: 'const { generation } = state;',
@@ -186,7 +189,7 @@ export const DELAY_BUGS: Bugs = {
       replacement: 'false ?',
       breaks: ['reset-is-exact'],
       test: [
-        'server/consumers/reset.test.ts',
+        'server/consumers/reset/reset.test.ts',
         'is rejected for a trimmed seq, but an early time means the start of the log',
       ],
     },
@@ -195,7 +198,7 @@ export const DELAY_BUGS: Bugs = {
       replacement: 'log.firstSince(target.since) + 1',
       breaks: ['reset-is-exact'],
       test: [
-        'server/consumers/reset.test.ts',
+        'server/consumers/reset/reset.test.ts',
         'moves to a seq, a time or the end, and keeps the settings',
       ],
     },
@@ -209,7 +212,7 @@ export const DELAY_BUGS: Bugs = {
       replacement: 'keySalt: false ?',
       breaks: ['keys-identify-messages'],
       test: [
-        'server/consumers/reset.test.ts',
+        'server/consumers/reset/reset.test.ts',
         'keeps the idempotency keys, and changes them for good with newKeys',
       ],
     },
@@ -218,7 +221,7 @@ export const DELAY_BUGS: Bugs = {
       replacement: "''",
       breaks: ['keys-identify-messages'],
       test: [
-        'server/consumers/reset.test.ts',
+        'server/consumers/reset/reset.test.ts',
         'keeps the idempotency keys, and changes them for good with newKeys',
       ],
     },

@@ -5,7 +5,7 @@ const IS_FINISHED = 'A message is `finished` only if the consumer will not deliv
 const IS_CONFIRMED = 'No failover contradicts the status of a message';
 
 export const MESSAGE_STATUS_BUGS: FeatureBugs = {
-  'src/lib/server/consumers/message-status.ts': {
+  'src/lib/server/consumers/status/message-status.ts': {
     'message status: a blocked message that the cursor has passed is finished': {
       text: 'openSeq < seq)',
       replacement: 'openSeq < seq && seq >= state.next)',

@@ -14,7 +14,7 @@ export const METRIC_BUGS: FeatureBugs = {
       guarantee: 'The ages of a consumer are in seconds',
     },
   },
-  'src/lib/server/consumers/oldest-unfinished.ts': {
+  'src/lib/server/consumers/status/oldest-unfinished.ts': {
     'metrics: the least used retention limit counts': {
       text: 'Math.max(...shares)',
       replacement: 'Math.min(...shares)',

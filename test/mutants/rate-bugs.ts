@@ -2,7 +2,7 @@
 import type { Bugs } from './mutant.ts';
 
 export const RATE_BUGS: Bugs = {
-  'server/consumers/rate-limits.ts': {
+  'server/consumers/delivery/rate-limits.ts': {
     'rates: idle time is saved up': {
       text: 'findNextSlot(this.#lastSlot, maxPerMinute), now - SLACK_MS)',
       replacement: 'findNextSlot(this.#lastSlot, maxPerMinute), now - 1000)',
@@ -48,12 +48,12 @@ export const RATE_BUGS: Bugs = {
       text: 'this.#ready.release(now, Number.POSITIVE_INFINITY);',
       breaks: ['polls-wake'],
       test: [
-        'server/consumers/rate-limits.test.ts',
+        'server/consumers/delivery/rate-limits.test.ts',
         'applies a raised limit to the keys that wait',
       ],
     },
   },
-  'server/consumers/ready-lag.ts': {
+  'server/consumers/status/ready-lag.ts': {
     'status: a blocked message counts as ready': {
       text: 'return Number.POSITIVE_INFINITY',
       replacement: 'return Number.NEGATIVE_INFINITY',
@@ -68,7 +68,10 @@ export const RATE_BUGS: Bugs = {
       text: 'Math.min(waitMs, sinceSlotMs)',
       replacement: 'waitMs',
       breaks: ['ready-lag-is-exact'],
-      test: ['server/consumers/worker-status.test.ts', "is 0 during a wait for the key's rate"],
+      test: [
+        'server/consumers/status/worker-status.test.ts',
+        "is 0 during a wait for the key's rate",
+      ],
     },
     'status: the lag grows during a pause': {
       text: '!state.paused && !isStopped',
@@ -76,12 +79,12 @@ export const RATE_BUGS: Bugs = {
       breaks: ['ready-lag-is-exact'],
     },
   },
-  'server/consumers/pull.ts': {
+  'server/consumers/delivery/pull.ts': {
     'status: an abandoned long poll counts as a worker forever': {
       text: 'this.#consumer.activity.end(this, now);',
       breaks: ['last-pull-is-exact'],
       test: [
-        'server/consumers/worker-status.test.ts',
+        'server/consumers/status/worker-status.test.ts',
         'is 0 while a long poll waits, and counts from its undo',
       ],
     },

@@ -2,7 +2,7 @@
 import type { FeatureBugs } from './mutant.ts';
 
 export const RATE_LIMIT_BUGS: FeatureBugs = {
-  'src/lib/server/consumers/rate-limits.ts': {
+  'src/lib/server/consumers/delivery/rate-limits.ts': {
     'rate limit: the rate is tenfold': {
       text: '60_000 / perMinute',
       replacement: '6000 / perMinute',

@@ -2,13 +2,13 @@
 import type { Bugs } from './mutant.ts';
 
 export const REPLAY_BUGS: Bugs = {
-  'server/consumers/state.ts': {
+  'server/consumers/table/state.ts': {
     'replays: a superseded delivery costs an attempt': {
       text: 'attempts: message.attempts - 1,',
       breaks: ['unfinished-are-kept'],
     },
   },
-  'server/consumers/replay.ts': {
+  'server/consumers/reset/replay.ts': {
     'replays: a replay forgets the open messages before its target': {
       text: 'if (seq >= from) continue;',
       replacement: 'continue;',
@@ -60,20 +60,20 @@ export const REPLAY_BUGS: Bugs = {
       breaks: ['keys-identify-messages', 'exactly-once-results'],
     },
   },
-  'server/consumers/cursor.ts': {
+  'server/consumers/search/cursor.ts': {
     'replays: a count moves a paused consumer past the matches of its earlier filter': {
       text: '!state.paused && this.seek',
       replacement: 'this.seek',
       breaks: ['correction-loses-nothing'],
     },
   },
-  'server/consumers/order-keys.ts': {
+  'server/consumers/delivery/order-keys.ts': {
     'replays: an ack under a wrong filter drops the later messages of its key': {
       text: 'const earlier = this.#findEarlierMatch(key, log);',
       replacement: 'const earlier = undefined;',
       breaks: ['correction-loses-nothing'],
       test: [
-        'server/consumers/paused-filter.test.ts',
+        'server/consumers/reset/paused-filter.test.ts',
         'keeps the order of a key whose messages match either filter',
       ],
     },
@@ -119,13 +119,13 @@ export const REPLAY_BUGS: Bugs = {
       breaks: ['retry-is-exact'],
     },
   },
-  'server/consumers/retention.ts': {
+  'server/consumers/retention/retention.ts': {
     'replays: retention moves a paused holder past the matches of its earlier filter': {
       text: 'if (state.tagsAtPause === undefined) cursor.seek',
       replacement: 'cursor.seek',
       breaks: ['correction-loses-nothing'],
       test: [
-        'server/consumers/paused-filter.test.ts',
+        'server/consumers/reset/paused-filter.test.ts',
         'keeps the backlog after several mistakes and a restart',
       ],
     },
@@ -151,13 +151,13 @@ export const REPLAY_BUGS: Bugs = {
       ],
     },
   },
-  'server/consumers/preview.ts': {
+  'server/consumers/reset/preview.ts': {
     'replays: the preview of one key omits its delivered open message': {
       text: '+ Number(wasDelivered(open))',
       breaks: ['preview-is-exact'],
     },
   },
-  'server/consumers/pending.ts': {
+  'server/consumers/status/pending.ts': {
     'replays: an open message is also listed as blocked': {
       text: 'blocker.seq + 1',
       replacement: 'blocker.seq',

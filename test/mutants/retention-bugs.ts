@@ -32,7 +32,7 @@ export const RETENTION_BUGS: Bugs = {
 
 /** Bugs in trims of a log that has consumers. */
 export const CONSUMER_TRIM_BUGS: Bugs = {
-  'server/consumers/trim-gate.ts': {
+  'server/consumers/retention/trim-gate.ts': {
     'trims: a consumer skips messages that another consumer holds': {
       text: 'const start = Math.min(wanted, this.#replica.table.heldFrom);',
       replacement: 'const start = wanted;',
@@ -47,18 +47,18 @@ export const CONSUMER_TRIM_BUGS: Bugs = {
       text: 'this.#safeStart = 1;',
       breaks: ['holds-are-kept', 'progress-outlives-trim', 'crash'],
       test: [
-        'server/consumers/trim-gate.test.ts',
+        'server/consumers/retention/trim-gate.test.ts',
         'does not cover a consumer that is created later',
       ],
     },
   },
-  'server/consumers/table.ts': {
+  'server/consumers/table/table.ts': {
     'trims: a secondary acknowledges a checkpoint without saving it': {
       text: 'const mustSave = checkpoint > count;',
       replacement: 'const mustSave = false;',
       breaks: ['progress-outlives-trim'],
       test: [
-        'server/consumers/trim-gate.test.ts',
+        'server/consumers/retention/trim-gate.test.ts',
         'is saved once by a secondary that reaches it with a delta',
       ],
     },

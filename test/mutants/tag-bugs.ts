@@ -17,12 +17,12 @@ export const TAG_BUGS: Bugs = {
       breaks: SEARCH_FAILURES,
     },
   },
-  'server/consumers/metered-log.ts': {
+  'server/consumers/search/metered-log.ts': {
     'work: a pull ignores the limit of its turn': {
       text: 'if (this.isSpent) throw new Paused(null);',
       breaks: ['bounded-work'],
       test: [
-        'server/consumers/bounded-work.test.ts',
+        'server/consumers/search/bounded-work.test.ts',
         'skips nothing because of a transient read error',
       ],
     },

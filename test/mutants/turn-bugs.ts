@@ -25,13 +25,13 @@ export const TURN_BUGS: FeatureBugs = {
       guarantee: 'The bound of turns holds for 1,000 order keys',
     },
   },
-  'src/lib/server/consumers/order-keys.ts': {
+  'src/lib/server/consumers/delivery/order-keys.ts': {
     'turns: a key is forgotten when it is freed': {
       text: 'this.#freed.has(tag) || ',
       guarantee: FIRST_MESSAGE,
     },
   },
-  'src/lib/server/consumers/ready-queue.ts': {
+  'src/lib/server/consumers/delivery/ready-queue.ts': {
     'turns: a new key gets the last extra turn': {
       text: 'isNewKey ? 0 : 1',
       replacement: 'isNewKey ? 1 : 0',
@@ -46,7 +46,7 @@ export const TURN_BUGS: FeatureBugs = {
       guarantee: 'Turns keep the reads from the disk few',
     },
   },
-  'src/lib/server/consumers/ready-lag.ts': {
+  'src/lib/server/consumers/status/ready-lag.ts': {
     'turns: the ready lag is that of one round': {
       text: 'now - this.#parts.ready.busySince',
       replacement: '0',

@@ -4,7 +4,7 @@
  * entries that it refers to are durable.
  */
 
-import type { TableSnapshot, TableStore } from '../server/consumers/table.ts';
+import type { TableSnapshot, TableStore } from '../server/consumers/table/table.ts';
 import { Replica } from '../server/core/log/replica.ts';
 import type { Frame } from '../server/core/protocol.ts';
 import type { LogEvent } from '../server/core/rejection.ts';

@@ -1,6 +1,6 @@
 /** One directory that a restore writes. No node opens it between `begin` and `finish`. */
 import { resolve } from 'node:path';
-import type { TableStore } from '../server/consumers/table.ts';
+import type { TableStore } from '../server/consumers/table/table.ts';
 import { Replica } from '../server/core/log/replica.ts';
 import { restoreTable } from '../server/replication/backup-rules.ts';
 import { Directory } from '../server/storage/directory.ts';

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { it, type TestContext } from 'node:test';
-import { ConsumerReplica } from '../../../src/lib/server/consumers/replica.ts';
-import { findFloor } from '../../../src/lib/server/consumers/state.ts';
+import { ConsumerReplica } from '../../../src/lib/server/consumers/table/replica.ts';
+import { findFloor } from '../../../src/lib/server/consumers/table/state.ts';
 import { seededRandom } from '../../../src/lib/server/runtime/random.ts';
 import { openStorage } from '../../../src/lib/server/storage/storage.ts';
 import { runCommand } from '../../support/command.ts';

@@ -1,5 +1,5 @@
 /** The requests and streams of one pod. Nothing is lost, unless no pod has the address. */
-import { getTable } from '../../../src/lib/server/consumers/replica.ts';
+import { getTable } from '../../../src/lib/server/consumers/table/replica.ts';
 import type { ProbeResponse } from '../../../src/lib/server/core/election/probing.ts';
 import type { Master } from '../../../src/lib/server/core/master.ts';
 import type { Member } from '../../../src/lib/server/core/member-list.ts';

@@ -3,7 +3,7 @@
  * to a URL, and so runs the rules for addresses: the cluster guard, announcements and address checks.
  */
 import { Coordinator } from '../../../src/lib/server/consumers/coordinator.ts';
-import { ConsumerReplica } from '../../../src/lib/server/consumers/replica.ts';
+import { ConsumerReplica } from '../../../src/lib/server/consumers/table/replica.ts';
 import { AddressCheck, locateCaller } from '../../../src/lib/server/core/election/address-check.ts';
 import { ClusterGuard } from '../../../src/lib/server/core/election/cluster-guard.ts';
 import { JoinSchedule } from '../../../src/lib/server/core/election/join-schedule.ts';

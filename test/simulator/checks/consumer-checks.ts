@@ -4,11 +4,15 @@
  */
 
 import { getCoordinator } from '../../../src/lib/server/consumers/coordinator.ts';
-import type { DeliveryId } from '../../../src/lib/server/consumers/delivery.ts';
-import { deriveIdPrefix } from '../../../src/lib/server/consumers/idempotency-keys.ts';
-import type { PullReport } from '../../../src/lib/server/consumers/pull.ts';
-import { getTable } from '../../../src/lib/server/consumers/replica.ts';
-import { type ConsumerState, DEAD, findRound } from '../../../src/lib/server/consumers/state.ts';
+import type { DeliveryId } from '../../../src/lib/server/consumers/delivery/delivery.ts';
+import { deriveIdPrefix } from '../../../src/lib/server/consumers/delivery/idempotency-keys.ts';
+import type { PullReport } from '../../../src/lib/server/consumers/delivery/pull.ts';
+import { getTable } from '../../../src/lib/server/consumers/table/replica.ts';
+import {
+  type ConsumerState,
+  DEAD,
+  findRound,
+} from '../../../src/lib/server/consumers/table/state.ts';
 import type { Accepted } from '../../../src/lib/server/core/appends.ts';
 import type { Master } from '../../../src/lib/server/core/master.ts';
 import type {

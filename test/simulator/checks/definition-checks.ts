@@ -8,8 +8,8 @@ import type {
   SettingsRequest,
   SortedFilter,
 } from '../../../src/lib/protocol/consumers/settings.ts';
-import { getTable } from '../../../src/lib/server/consumers/replica.ts';
-import type { ConsumerState } from '../../../src/lib/server/consumers/state.ts';
+import { getTable } from '../../../src/lib/server/consumers/table/replica.ts';
+import type { ConsumerState } from '../../../src/lib/server/consumers/table/state.ts';
 import type { Master } from '../../../src/lib/server/core/master.ts';
 import type { Prepare } from '../../../src/lib/server/core/protocol.ts';
 import type { Machine } from '../world/machine.ts';

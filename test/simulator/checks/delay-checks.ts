@@ -4,17 +4,17 @@
  */
 
 import { TagFilter } from '../../../src/lib/protocol/tags/tags.ts';
-import { DelayedCount } from '../../../src/lib/server/consumers/delayed-count.ts';
-import type { DeliveryId } from '../../../src/lib/server/consumers/delivery.ts';
-import { catchStop, MeteredLog } from '../../../src/lib/server/consumers/metered-log.ts';
-import type { PullRequest } from '../../../src/lib/server/consumers/pull.ts';
+import type { DeliveryId } from '../../../src/lib/server/consumers/delivery/delivery.ts';
+import type { PullRequest } from '../../../src/lib/server/consumers/delivery/pull.ts';
+import { catchStop, MeteredLog } from '../../../src/lib/server/consumers/search/metered-log.ts';
+import { DelayedCount } from '../../../src/lib/server/consumers/status/delayed-count.ts';
 import {
   type ConsumerState,
   DELAYED,
   IN_FLIGHT,
   type OpenMessage,
   READY,
-} from '../../../src/lib/server/consumers/state.ts';
+} from '../../../src/lib/server/consumers/table/state.ts';
 import type { Log } from '../../../src/lib/server/core/log/log.ts';
 import type { Master } from '../../../src/lib/server/core/master.ts';
 import type { Received } from '../clients/pull-server.ts';

@@ -2,9 +2,9 @@
 
 import type { Consumer } from '../../../src/lib/server/consumers/consumer.ts';
 import { getCoordinator } from '../../../src/lib/server/consumers/coordinator.ts';
-import type { DeliveryId } from '../../../src/lib/server/consumers/delivery.ts';
-import { getTable } from '../../../src/lib/server/consumers/replica.ts';
-import { type ConsumerState, IN_FLIGHT } from '../../../src/lib/server/consumers/state.ts';
+import type { DeliveryId } from '../../../src/lib/server/consumers/delivery/delivery.ts';
+import { getTable } from '../../../src/lib/server/consumers/table/replica.ts';
+import { type ConsumerState, IN_FLIGHT } from '../../../src/lib/server/consumers/table/state.ts';
 import type { Master } from '../../../src/lib/server/core/master.ts';
 import type { Prepare } from '../../../src/lib/server/core/protocol.ts';
 import type { Received } from '../clients/pull-server.ts';

@@ -1,6 +1,6 @@
 /** Checks the rate limits against the deliveries of each master, on its monotonic clock. */
-import { getTable } from '../../../src/lib/server/consumers/replica.ts';
-import type { ConsumerState } from '../../../src/lib/server/consumers/state.ts';
+import { getTable } from '../../../src/lib/server/consumers/table/replica.ts';
+import type { ConsumerState } from '../../../src/lib/server/consumers/table/state.ts';
 import type { Master } from '../../../src/lib/server/core/master.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';

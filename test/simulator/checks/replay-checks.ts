@@ -4,13 +4,18 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { RetryRequest } from '../../../src/lib/server/consumers/commands.ts';
+import { beginKeyPreview, beginPreview } from '../../../src/lib/server/consumers/reset/preview.ts';
 import {
   catchStop,
   type Metered,
   MeteredLog,
-} from '../../../src/lib/server/consumers/metered-log.ts';
-import { beginListing, type Pending } from '../../../src/lib/server/consumers/pending.ts';
-import { beginKeyPreview, beginPreview } from '../../../src/lib/server/consumers/preview.ts';
+} from '../../../src/lib/server/consumers/search/metered-log.ts';
+import { beginListing, type Pending } from '../../../src/lib/server/consumers/status/pending.ts';
+import {
+  completeCount,
+  copyConsumer,
+  readCounts,
+} from '../../../src/lib/server/consumers/status/status.ts';
 import {
   DEAD,
   DELAYED,
@@ -18,12 +23,7 @@ import {
   type OpenMessage,
   READY,
   wasDelivered,
-} from '../../../src/lib/server/consumers/state.ts';
-import {
-  completeCount,
-  copyConsumer,
-  readCounts,
-} from '../../../src/lib/server/consumers/status.ts';
+} from '../../../src/lib/server/consumers/table/state.ts';
 import type { Target } from '../clients/consumer-controller.ts';
 import { uncounted } from '../world/block-meter.ts';
 import type { World } from '../world/world.ts';

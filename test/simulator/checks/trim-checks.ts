@@ -1,8 +1,8 @@
 /**
  * Checks trims against consumers: what a master skips during its term, and what a takeover loses.
  */
-import { getTable } from '../../../src/lib/server/consumers/replica.ts';
-import type { ConsumerState } from '../../../src/lib/server/consumers/state.ts';
+import { getTable } from '../../../src/lib/server/consumers/table/replica.ts';
+import type { ConsumerState } from '../../../src/lib/server/consumers/table/state.ts';
 import type { Master } from '../../../src/lib/server/core/master.ts';
 import type { Node } from '../../../src/lib/server/core/node.ts';
 import type { Prepare } from '../../../src/lib/server/core/protocol.ts';

@@ -1,11 +1,11 @@
 /** Compares `readyLagMs`, `rateLimited` and `lastPullAgoMs` with a master's log and the pulls that it has served. */
 import type { Consumer } from '../../../src/lib/server/consumers/consumer.ts';
-import { catchStop, MeteredLog } from '../../../src/lib/server/consumers/metered-log.ts';
-import { DELAYED, READY } from '../../../src/lib/server/consumers/state.ts';
+import { catchStop, MeteredLog } from '../../../src/lib/server/consumers/search/metered-log.ts';
 import {
   readWorkerStatus,
   type WorkerStatus,
-} from '../../../src/lib/server/consumers/worker-status.ts';
+} from '../../../src/lib/server/consumers/status/worker-status.ts';
+import { DELAYED, READY } from '../../../src/lib/server/consumers/table/state.ts';
 import type { Master } from '../../../src/lib/server/core/master.ts';
 import { uncounted } from '../world/block-meter.ts';
 import type { Machine } from '../world/machine.ts';

@@ -12,9 +12,9 @@ import {
   setPaused,
 } from '../../../src/lib/server/consumers/commands.ts';
 import type { Consumer } from '../../../src/lib/server/consumers/consumer.ts';
-import { getTable } from '../../../src/lib/server/consumers/replica.ts';
-import type { ResetRequest, ResetTarget } from '../../../src/lib/server/consumers/reset.ts';
-import type { ConsumerState } from '../../../src/lib/server/consumers/state.ts';
+import type { ResetRequest, ResetTarget } from '../../../src/lib/server/consumers/reset/reset.ts';
+import { getTable } from '../../../src/lib/server/consumers/table/replica.ts';
+import type { ConsumerState } from '../../../src/lib/server/consumers/table/state.ts';
 import type { Master } from '../../../src/lib/server/core/master.ts';
 import type { Rejection } from '../../../src/lib/server/core/rejection.ts';
 import type { Model } from '../checks/definition-checks.ts';

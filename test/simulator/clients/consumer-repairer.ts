@@ -15,14 +15,14 @@ import {
   retryMessages,
   setFilter,
 } from '../../../src/lib/server/consumers/commands.ts';
-import { deriveIdPrefix } from '../../../src/lib/server/consumers/idempotency-keys.ts';
+import { deriveIdPrefix } from '../../../src/lib/server/consumers/delivery/idempotency-keys.ts';
+import type { ReplayRequest } from '../../../src/lib/server/consumers/reset/replay.ts';
 import {
   catchStop,
   LOADS_MAX,
   MeteredLog,
   Paused,
-} from '../../../src/lib/server/consumers/metered-log.ts';
-import type { ReplayRequest } from '../../../src/lib/server/consumers/replay.ts';
+} from '../../../src/lib/server/consumers/search/metered-log.ts';
 import type { Model } from '../checks/definition-checks.ts';
 import { must } from '../checks/invariant-ids.ts';
 import { matchesFilter } from '../checks/oracle.ts';

@@ -13,8 +13,12 @@ import {
 } from '../../../src/lib/protocol/consumers/settings.ts';
 import { runCommand, withConsumer } from '../../../src/lib/server/consumers/access.ts';
 import { putConsumer, retryMessages } from '../../../src/lib/server/consumers/commands.ts';
-import type { DeliveryId, Nack, Snooze } from '../../../src/lib/server/consumers/delivery.ts';
-import { MeteredLog, WORK_MAX } from '../../../src/lib/server/consumers/metered-log.ts';
+import type {
+  DeliveryId,
+  Nack,
+  Snooze,
+} from '../../../src/lib/server/consumers/delivery/delivery.ts';
+import { MeteredLog, WORK_MAX } from '../../../src/lib/server/consumers/search/metered-log.ts';
 import type { Rejection } from '../../../src/lib/server/core/rejection.ts';
 import type { Observer } from '../checks/checker.ts';
 import { ConsumerChecks, isResult, resultText } from '../checks/consumer-checks.ts';

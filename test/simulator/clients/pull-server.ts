@@ -2,22 +2,22 @@
 
 import type { Consumer } from '../../../src/lib/server/consumers/consumer.ts';
 import { getCoordinator } from '../../../src/lib/server/consumers/coordinator.ts';
-import type { Delivery } from '../../../src/lib/server/consumers/delivery.ts';
-import { deriveIdempotencyKey } from '../../../src/lib/server/consumers/idempotency-keys.ts';
-import {
-  catchStop,
-  LOADS_MAX,
-  MeteredLog,
-  Paused,
-} from '../../../src/lib/server/consumers/metered-log.ts';
+import type { Delivery } from '../../../src/lib/server/consumers/delivery/delivery.ts';
+import { deriveIdempotencyKey } from '../../../src/lib/server/consumers/delivery/idempotency-keys.ts';
 import {
   type PollOptions,
   Pull,
   type PullReport,
   type PullRequest,
   type PullWait,
-} from '../../../src/lib/server/consumers/pull.ts';
-import { isInReplayedRange } from '../../../src/lib/server/consumers/replayed-ranges.ts';
+} from '../../../src/lib/server/consumers/delivery/pull.ts';
+import { isInReplayedRange } from '../../../src/lib/server/consumers/reset/replayed-ranges.ts';
+import {
+  catchStop,
+  LOADS_MAX,
+  MeteredLog,
+  Paused,
+} from '../../../src/lib/server/consumers/search/metered-log.ts';
 import type { Master } from '../../../src/lib/server/core/master.ts';
 import type { Rejection } from '../../../src/lib/server/core/rejection.ts';
 import type { PullRecord } from '../checks/consumer-checks.ts';

@@ -5,7 +5,7 @@
  */
 
 import { Coordinator } from '../../../src/lib/server/consumers/coordinator.ts';
-import { ConsumerReplica } from '../../../src/lib/server/consumers/replica.ts';
+import { ConsumerReplica } from '../../../src/lib/server/consumers/table/replica.ts';
 import type { Ballot } from '../../../src/lib/server/core/ballot.ts';
 import { type Journal, MEMORY } from '../../../src/lib/server/core/log/journal.ts';
 import { Log } from '../../../src/lib/server/core/log/log.ts';

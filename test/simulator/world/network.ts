@@ -4,8 +4,8 @@
  * sent the request, even if the node has replaced or dropped it since.
  */
 
-import { getTable } from '../../../src/lib/server/consumers/replica.ts';
-import type { TableSnapshot } from '../../../src/lib/server/consumers/table.ts';
+import { getTable } from '../../../src/lib/server/consumers/table/replica.ts';
+import type { TableSnapshot } from '../../../src/lib/server/consumers/table/table.ts';
 import type { Master } from '../../../src/lib/server/core/master.ts';
 import type { NodeEffects } from '../../../src/lib/server/core/node-ports.ts';
 import type {

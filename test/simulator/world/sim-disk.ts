@@ -3,7 +3,7 @@
  * next incarnation replays the remaining records.
  */
 
-import type { TableSnapshot, TableStore } from '../../../src/lib/server/consumers/table.ts';
+import type { TableSnapshot, TableStore } from '../../../src/lib/server/consumers/table/table.ts';
 import { type Ballot, NO_BALLOT, newerBallot } from '../../../src/lib/server/core/ballot.ts';
 import type { EntryKeys } from '../../../src/lib/server/core/keys/idempotency.ts';
 import { createLogKeys, type LogKeys } from '../../../src/lib/server/core/keys/log-keys.ts';

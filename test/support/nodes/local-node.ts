@@ -11,7 +11,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Incarnation } from '../../../src/lib/launcher/node.ts';
 import type { LogLine } from '../../../src/lib/launcher/server-process.ts';
 import type { Entry, Environment } from '../../../src/lib/launcher/topology.ts';
-import { ConsumerReplica } from '../../../src/lib/server/consumers/replica.ts';
+import { ConsumerReplica } from '../../../src/lib/server/consumers/table/replica.ts';
 import { MEMORY } from '../../../src/lib/server/core/log/journal.ts';
 import type { NodeEffects } from '../../../src/lib/server/core/node-ports.ts';
 import { createServer, type NodeServer } from '../../../src/lib/server/http/server/server.ts';

@@ -10,7 +10,7 @@
 import type { ServerResponse } from 'node:http';
 import { NDJSON } from '../../protocol/appends/bulk-request.ts';
 import { HttpProblem } from '../../protocol/problems.ts';
-import { getTable } from '../consumers/replica.ts';
+import { getTable } from '../consumers/table/replica.ts';
 import { type EpochStart, endOfStart, findEpochStart, WHOLE_LIST } from '../core/log/epochs.ts';
 import type { Role } from '../core/role.ts';
 import { toHttpProblem } from '../http/rejections.ts';

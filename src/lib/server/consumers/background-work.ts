@@ -6,7 +6,7 @@
 import type { DamagedError } from '../core/log/cold-log.ts';
 import type { Replica } from '../core/log/replica.ts';
 import type { Consumer } from './consumer.ts';
-import { catchStop, MeteredLog, Paused } from './metered-log.ts';
+import { catchStop, MeteredLog, Paused } from './search/metered-log.ts';
 
 /** The pause before unfinished work continues, in ms. */
 const RESUME_MS = 1;

@@ -9,12 +9,12 @@ import type { Rejection } from '../core/rejection.ts';
 import { type Command, noSuchConsumer } from './access.ts';
 import type { Consumer } from './consumer.ts';
 import type { Coordinator } from './coordinator.ts';
-import type { Metered } from './metered-log.ts';
-import { ReplayPlan, type ReplayRequest } from './replay.ts';
-import type { ResetRequest } from './reset.ts';
-import { beginSelection } from './searches.ts';
-import type { ConsumerState } from './state.ts';
-import { DEAD, DELAYED, type OpenMessage } from './state.ts';
+import { ReplayPlan, type ReplayRequest } from './reset/replay.ts';
+import type { ResetRequest } from './reset/reset.ts';
+import type { Metered } from './search/metered-log.ts';
+import { beginSelection } from './search/searches.ts';
+import type { ConsumerState } from './table/state.ts';
+import { DEAD, DELAYED, type OpenMessage } from './table/state.ts';
 
 /** The outcome of a change of a consumer's definition. */
 export interface Changed {

@@ -17,17 +17,17 @@ import {
 } from '../../protocol/consumers/limits.ts';
 import { computeRetryDelay } from '../../protocol/consumers/settings.ts';
 import { DamagedError } from '../core/log/cold-log.ts';
-import type { BlockTags } from './block-tags.ts';
-import type { Delivery, DeliveryId, Settled, Settlement, Snooze } from './delivery.ts';
-import { DueTimes } from './due-times.ts';
-import { Matches } from './matches.ts';
-import type { MeteredLog } from './metered-log.ts';
-import { NO_SUCCESSOR } from './order-keys.ts';
-import { PullActivity } from './pull-activity.ts';
-import { RateLimits } from './rate-limits.ts';
-import { ReadyLag } from './ready-lag.ts';
-import { ReadyQueue } from './ready-queue.ts';
-import { ConsumerRetention } from './retention.ts';
+import type { Delivery, DeliveryId, Settled, Settlement, Snooze } from './delivery/delivery.ts';
+import { DueTimes } from './delivery/due-times.ts';
+import { NO_SUCCESSOR } from './delivery/order-keys.ts';
+import { PullActivity } from './delivery/pull-activity.ts';
+import { RateLimits } from './delivery/rate-limits.ts';
+import { ReadyQueue } from './delivery/ready-queue.ts';
+import { ConsumerRetention } from './retention/retention.ts';
+import type { BlockTags } from './search/block-tags.ts';
+import { Matches } from './search/matches.ts';
+import type { MeteredLog } from './search/metered-log.ts';
+import { ReadyLag } from './status/ready-lag.ts';
 import {
   type ConsumerState,
   createOpenMessage,
@@ -37,7 +37,7 @@ import {
   IN_FLIGHT,
   type OpenMessage,
   READY,
-} from './state.ts';
+} from './table/state.ts';
 
 /** The coordinator, as a consumer sees it. It applies the limits that all consumers share. */
 export interface ConsumerHost {

@@ -5,8 +5,8 @@
 
 import { halfSipHash } from '../../protocol/encoding/half-sip-hash.ts';
 import { rewind } from '../consumers/coordinator.ts';
-import { type ConsumerState, releaseIfInFlight } from '../consumers/state.ts';
-import { buildSnapshot, ConsumerTable, type TableSnapshot } from '../consumers/table.ts';
+import { type ConsumerState, releaseIfInFlight } from '../consumers/table/state.ts';
+import { buildSnapshot, ConsumerTable, type TableSnapshot } from '../consumers/table/table.ts';
 import { type Ballot, ballotsCompatible, NO_BALLOT } from '../core/ballot.ts';
 import {
   countStarts,

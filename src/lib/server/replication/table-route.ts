@@ -2,8 +2,8 @@
 
 import { FRAME_LINE_BYTES_MAX } from '../../protocol/limits.ts';
 import { HttpProblem } from '../../protocol/problems.ts';
-import { getTable } from '../consumers/replica.ts';
-import type { TableSnapshot } from '../consumers/table.ts';
+import { getTable } from '../consumers/table/replica.ts';
+import type { TableSnapshot } from '../consumers/table/table.ts';
 import type { Role } from '../core/role.ts';
 import { type RequestContext, sendJson } from '../http/server/request-context.ts';
 import { decodeTable, encodeTable, PLAIN_JSON } from '../wire/table-bytes.ts';

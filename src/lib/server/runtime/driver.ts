@@ -13,7 +13,7 @@ import { handOver } from '../api/admin.ts';
 import { ConsumerViews } from '../api/consumers/views.ts';
 import type { NodePort } from '../api/ports.ts';
 import { Coordinator } from '../consumers/coordinator.ts';
-import type { ConsumerReplica } from '../consumers/replica.ts';
+import type { ConsumerReplica } from '../consumers/table/replica.ts';
 import type { Accepted, AppendRequest } from '../core/appends.ts';
 import { ReadBarrier, type ReadEnd } from '../core/concerns/read-barrier.ts';
 import type { ConfirmEnd } from '../core/concerns/read-index.ts';

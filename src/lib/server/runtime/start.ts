@@ -7,7 +7,7 @@ import { randomInt, randomUUID } from 'node:crypto';
 import { appendBodyBytesMax } from '../../protocol/limits.ts';
 import { CorsOrigins } from '../api/cors-origins.ts';
 import { nodeRoutes } from '../api/routes.ts';
-import type { ConsumerReplica } from '../consumers/replica.ts';
+import type { ConsumerReplica } from '../consumers/table/replica.ts';
 import type { Member } from '../core/member-list.ts';
 import { isLoopback } from '../http/loopback.ts';
 import { sizeMemoryBudget } from '../http/memory-budget.ts';

@@ -6,8 +6,8 @@
 
 import { crc32 } from 'node:zlib';
 import type { TableFeature } from '../../protocol/consumers/settings.ts';
-import { decodeFeatures } from '../consumers/stored-definition.ts';
-import type { TableSnapshot, TableStore } from '../consumers/table.ts';
+import { decodeFeatures } from '../consumers/table/stored-definition.ts';
+import type { TableSnapshot, TableStore } from '../consumers/table/table.ts';
 import { decodeTable, encodeTable, PLAIN_JSON } from '../wire/table-bytes.ts';
 import {
   applyPatch,

@@ -3,8 +3,8 @@
  * for a second copy of it. A consumer whose definition is unchanged is only named, and keeps the
  * older progress of that file. Older progress is safe: some messages are delivered again.
  */
-import { pickDefinition, type StoredDefinition } from '../consumers/stored-definition.ts';
-import type { TableSnapshot } from '../consumers/table.ts';
+import { pickDefinition, type StoredDefinition } from '../consumers/table/stored-definition.ts';
+import type { TableSnapshot } from '../consumers/table/table.ts';
 
 export interface ConsumerPatch {
   /** The checksum of the table to which the patch applies. */

@@ -4,8 +4,8 @@
  * and nothing has changed. Any other failure of a write or a sync is fatal to the process.
  */
 
-import type { ConsumerJournal } from '../consumers/replica.ts';
-import type { TableStore } from '../consumers/table.ts';
+import type { ConsumerJournal } from '../consumers/table/replica.ts';
+import type { TableStore } from '../consumers/table/table.ts';
 import { type Ballot, compareBallots, newerBallot } from '../core/ballot.ts';
 import type { EntryKeys } from '../core/keys/idempotency.ts';
 import type { LogKeys } from '../core/keys/log-keys.ts';

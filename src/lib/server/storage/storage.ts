@@ -7,7 +7,7 @@ import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { CAN_SYNC_DIRECTORY, readBootId } from '../../platform/os.ts';
-import type { ConsumerJournal } from '../consumers/replica.ts';
+import type { ConsumerJournal } from '../consumers/table/replica.ts';
 import type { Restored } from '../core/log/replica.ts';
 import { removeCheckpoint } from './checkpoint.ts';
 import { Directory, syncDirectory } from './directory.ts';

@@ -4,9 +4,13 @@ import { DEAD_MAX } from '../../protocol/consumers/limits.ts';
 import { type SortedFilter, sortFilter } from '../../protocol/consumers/settings.ts';
 import { brokenTagRule } from '../../protocol/tags/tags.ts';
 import type { RetryRequest } from '../consumers/commands.ts';
-import { PENDING_STATES, type PendingQuery, type PendingState } from '../consumers/pending.ts';
-import type { ReplayRequest } from '../consumers/replay.ts';
-import type { ResetRequest, ResetTarget } from '../consumers/reset.ts';
+import type { ReplayRequest } from '../consumers/reset/replay.ts';
+import type { ResetRequest, ResetTarget } from '../consumers/reset/reset.ts';
+import {
+  PENDING_STATES,
+  type PendingQuery,
+  type PendingState,
+} from '../consumers/status/pending.ts';
 import { parsePosition, parseQuery, positiveParameter, requireTime } from '../http/server/query.ts';
 import { parseFlag, parseFrom, parseList } from './consumer-requests.ts';
 import { badRequest, describeType, isSeq, requireObject } from './fields.ts';

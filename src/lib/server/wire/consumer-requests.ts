@@ -12,8 +12,8 @@ import {
 } from '../../protocol/consumers/settings.ts';
 import { HttpProblem } from '../../protocol/problems.ts';
 import { brokenTagRule } from '../../protocol/tags/tags.ts';
-import type { DeliveryId, Nack, Snooze } from '../consumers/delivery.ts';
-import type { PollOptions, PullRequest } from '../consumers/pull.ts';
+import type { DeliveryId, Nack, Snooze } from '../consumers/delivery/delivery.ts';
+import type { PollOptions, PullRequest } from '../consumers/delivery/pull.ts';
 import { badRequest, describeType, type Fields, isSeq, requireObject } from './fields.ts';
 import { parseFilter } from './tags.ts';
 

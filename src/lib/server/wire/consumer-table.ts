@@ -1,9 +1,9 @@
 /** Validates the consumer table and its changes, as other nodes send them and the disk stores them. */
 
 import { isIntegerIn } from '../../protocol/consumers/settings.ts';
-import { DEAD, OPEN_ROW, ROUNDS } from '../consumers/state.ts';
-import { isStoredFilter, isStoredSettings } from '../consumers/stored-definition.ts';
-import type { TableSnapshot, TableUpdate } from '../consumers/table.ts';
+import { DEAD, OPEN_ROW, ROUNDS } from '../consumers/table/state.ts';
+import { isStoredFilter, isStoredSettings } from '../consumers/table/stored-definition.ts';
+import type { TableSnapshot, TableUpdate } from '../consumers/table/table.ts';
 import type { TableVersion } from '../core/side-table.ts';
 import { isConsumerName } from './consumer-requests.ts';
 import { type Fields, isCount, isEpochOrNone, isPeerName, isSeq } from './fields.ts';

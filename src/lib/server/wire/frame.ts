@@ -10,7 +10,7 @@ import {
   FRAME_MESSAGES_ACCEPTED_MAX,
   JSON_CONTAINERS_MAX,
 } from '../../protocol/limits.ts';
-import type { TableUpdate } from '../consumers/table.ts';
+import type { TableUpdate } from '../consumers/table/table.ts';
 import { EPOCH_MAX, isEpoch } from '../core/ballot.ts';
 import type { EntryKeys } from '../core/keys/idempotency.ts';
 import { isTime, type PackedMessages, packMessages, type TimeRun } from '../core/log/messages.ts';

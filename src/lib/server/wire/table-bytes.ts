@@ -5,8 +5,8 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { StoredDefinition } from '../consumers/stored-definition.ts';
-import type { TableSnapshot } from '../consumers/table.ts';
+import type { StoredDefinition } from '../consumers/table/stored-definition.ts';
+import type { TableSnapshot } from '../consumers/table/table.ts';
 import { isConsumerRow, parseTableSnapshot } from './consumer-table.ts';
 
 /** How the table's JSON is written as bytes. */

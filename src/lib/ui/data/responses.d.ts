@@ -97,7 +97,7 @@ export interface PositionPreview {
   dropped?: number;
 }
 
-export type PendingState = import('../../server/consumers/pending.ts').PendingState;
+export type PendingState = import('../../server/consumers/status/pending.ts').PendingState;
 
 /** Selects pending messages. An empty field selects all. */
 export interface PendingQuery {

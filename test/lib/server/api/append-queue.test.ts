@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { ConsumerReplica } from '../../../../src/lib/server/consumers/replica.ts';
+import { ConsumerReplica } from '../../../../src/lib/server/consumers/table/replica.ts';
 import { SLICE_STEPS_MAX } from '../../../../src/lib/server/core/append-queue.ts';
 import { STEP_KEYS_MAX } from '../../../../src/lib/server/core/keys/key-lookup.ts';
 import type { TieredKeys } from '../../../../src/lib/server/core/keys/log-keys.ts';

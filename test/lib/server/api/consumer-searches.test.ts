@@ -4,7 +4,11 @@ import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { RequestQueues } from '../../../../src/lib/server/api/consumers/request-queues.ts';
-import { MeteredLog, Paused, WORK_MAX } from '../../../../src/lib/server/consumers/metered-log.ts';
+import {
+  MeteredLog,
+  Paused,
+  WORK_MAX,
+} from '../../../../src/lib/server/consumers/search/metered-log.ts';
 import { HELD_MS } from '../../../../src/lib/server/http/server/request-context.ts';
 import { assertStatus, mustAppend, post, request } from '../../../support/http/client.ts';
 import { ConsumerAt, idsOf } from '../../../support/http/consumers.ts';

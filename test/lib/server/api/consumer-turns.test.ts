@@ -2,7 +2,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ConsumerTurns } from '../../../../src/lib/server/api/consumers/turns.ts';
-import { type MeteredLog, WORK_MAX } from '../../../../src/lib/server/consumers/metered-log.ts';
+import {
+  type MeteredLog,
+  WORK_MAX,
+} from '../../../../src/lib/server/consumers/search/metered-log.ts';
 import { Log } from '../../../../src/lib/server/core/log/log.ts';
 import { newDirectory } from '../../../support/directory.ts';
 import { append, diskWith, using, watched } from '../storage/support.ts';

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { ConsumerReplica } from '../../../../src/lib/server/consumers/replica.ts';
+import { ConsumerReplica } from '../../../../src/lib/server/consumers/table/replica.ts';
 import { Logger } from '../../../../src/lib/server/runtime/logging/logger.ts';
 import { buildRole, parseConfig } from '../../../../src/lib/server/runtime/start.ts';
 import { clientOf } from '../../../client/support.ts';

@@ -21,39 +21,45 @@ import {
 } from '../../../../src/lib/server/consumers/commands.ts';
 import type { Consumer } from '../../../../src/lib/server/consumers/consumer.ts';
 import { Coordinator } from '../../../../src/lib/server/consumers/coordinator.ts';
-import { DelayedCount } from '../../../../src/lib/server/consumers/delayed-count.ts';
 import type {
   Delivery,
   DeliveryId,
   Settlement,
-} from '../../../../src/lib/server/consumers/delivery.ts';
-import {
-  type MessageStatus,
-  readMessageStatus,
-} from '../../../../src/lib/server/consumers/message-status.ts';
+} from '../../../../src/lib/server/consumers/delivery/delivery.ts';
+import type {
+  ResetRequest,
+  ResetTarget,
+} from '../../../../src/lib/server/consumers/reset/reset.ts';
 import {
   type Metered,
   MeteredLog,
   Paused,
   WORK_MAX,
-} from '../../../../src/lib/server/consumers/metered-log.ts';
-import { beginListing, type Pending } from '../../../../src/lib/server/consumers/pending.ts';
+} from '../../../../src/lib/server/consumers/search/metered-log.ts';
+import { DelayedCount } from '../../../../src/lib/server/consumers/status/delayed-count.ts';
 import {
-  type ConsumerJournal,
-  ConsumerReplica,
-} from '../../../../src/lib/server/consumers/replica.ts';
-import type { ResetRequest, ResetTarget } from '../../../../src/lib/server/consumers/reset.ts';
+  type MessageStatus,
+  readMessageStatus,
+} from '../../../../src/lib/server/consumers/status/message-status.ts';
+import { beginListing, type Pending } from '../../../../src/lib/server/consumers/status/pending.ts';
 import {
   type ConsumerCounts,
   completeCount,
   copyConsumer,
   readCounts,
-} from '../../../../src/lib/server/consumers/status.ts';
-import type { TableSnapshot, TableStore } from '../../../../src/lib/server/consumers/table.ts';
+} from '../../../../src/lib/server/consumers/status/status.ts';
 import {
   readWorkerStatus,
   type WorkerStatus,
-} from '../../../../src/lib/server/consumers/worker-status.ts';
+} from '../../../../src/lib/server/consumers/status/worker-status.ts';
+import {
+  type ConsumerJournal,
+  ConsumerReplica,
+} from '../../../../src/lib/server/consumers/table/replica.ts';
+import type {
+  TableSnapshot,
+  TableStore,
+} from '../../../../src/lib/server/consumers/table/table.ts';
 import type { ColdLog } from '../../../../src/lib/server/core/log/cold-log.ts';
 import { MEMORY } from '../../../../src/lib/server/core/log/journal.ts';
 import { packMessages } from '../../../../src/lib/server/core/log/messages.ts';

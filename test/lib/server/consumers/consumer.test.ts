@@ -14,7 +14,11 @@ import {
   TABLE_ERRORS_LENGTH_MAX,
   TABLE_OPEN_MAX,
 } from '../../../../src/lib/protocol/consumers/limits.ts';
-import { MeteredLog, Paused, WORK_MAX } from '../../../../src/lib/server/consumers/metered-log.ts';
+import {
+  MeteredLog,
+  Paused,
+  WORK_MAX,
+} from '../../../../src/lib/server/consumers/search/metered-log.ts';
 import { ConsumerHarness, consumerOf, repeat, seqsOf } from './consumer-harness.ts';
 
 const BY_KEY = { orderBy: 'k:' };

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { CONSUMERS_MAX } from '../../../../src/lib/protocol/consumers/limits.ts';
-import { WORK_MAX } from '../../../../src/lib/server/consumers/metered-log.ts';
+import { WORK_MAX } from '../../../../src/lib/server/consumers/search/metered-log.ts';
 import { DamagedError } from '../../../../src/lib/server/core/log/cold-log.ts';
 import { SimColdLog } from '../../../simulator/world/sim-cold-log.ts';
 import { ConsumerHarness, consumerOf, repeat } from './consumer-harness.ts';

@@ -7,14 +7,17 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { ConsumerSettings } from '../../../../src/lib/protocol/consumers/settings.ts';
 import {
+  beginKeyPreview,
+  beginPreview,
+} from '../../../../src/lib/server/consumers/reset/preview.ts';
+import {
   catchStop,
   MeteredLog,
   WORK_MAX,
-} from '../../../../src/lib/server/consumers/metered-log.ts';
-import { beginKeyPreview, beginPreview } from '../../../../src/lib/server/consumers/preview.ts';
-import { DELAYED } from '../../../../src/lib/server/consumers/state.ts';
-import { copyConsumer } from '../../../../src/lib/server/consumers/status.ts';
-import { ConsumerTable, type TableHead } from '../../../../src/lib/server/consumers/table.ts';
+} from '../../../../src/lib/server/consumers/search/metered-log.ts';
+import { copyConsumer } from '../../../../src/lib/server/consumers/status/status.ts';
+import { DELAYED } from '../../../../src/lib/server/consumers/table/state.ts';
+import { ConsumerTable, type TableHead } from '../../../../src/lib/server/consumers/table/table.ts';
 import { NO_VERSION } from '../../../../src/lib/server/core/side-table.ts';
 import { Dice, seeds } from '../../support.ts';
 import { CachingColdLog } from './caching-cold-log.ts';

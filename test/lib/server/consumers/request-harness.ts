@@ -5,13 +5,13 @@ import type { ConsumerSettings } from '../../../../src/lib/protocol/consumers/se
 import { runCommand, withConsumer } from '../../../../src/lib/server/consumers/access.ts';
 import { putConsumer } from '../../../../src/lib/server/consumers/commands.ts';
 import { getCoordinator } from '../../../../src/lib/server/consumers/coordinator.ts';
-import type { Delivery } from '../../../../src/lib/server/consumers/delivery.ts';
-import { MeteredLog } from '../../../../src/lib/server/consumers/metered-log.ts';
+import type { Delivery } from '../../../../src/lib/server/consumers/delivery/delivery.ts';
 import {
   type PollOptions,
   Pull,
   type PullRequest,
-} from '../../../../src/lib/server/consumers/pull.ts';
+} from '../../../../src/lib/server/consumers/delivery/pull.ts';
+import { MeteredLog } from '../../../../src/lib/server/consumers/search/metered-log.ts';
 import { NodeHarness } from '../core/node-harness.ts';
 import { settingsOf } from './consumer-harness.ts';
 

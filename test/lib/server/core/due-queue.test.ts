@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { OpenMessage } from '../../../../src/lib/server/consumers/state.ts';
+import type { OpenMessage } from '../../../../src/lib/server/consumers/table/state.ts';
 import { DueQueue } from '../../../../src/lib/server/core/due-queue.ts';
 import { range } from '../../../support/range.ts';
 import { Dice, seeds } from '../../support.ts';

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { getCoordinator } from '../../../../src/lib/server/consumers/coordinator.ts';
-import { deriveIdempotencyKey } from '../../../../src/lib/server/consumers/idempotency-keys.ts';
-import { READY } from '../../../../src/lib/server/consumers/state.ts';
+import { deriveIdempotencyKey } from '../../../../src/lib/server/consumers/delivery/idempotency-keys.ts';
+import { READY } from '../../../../src/lib/server/consumers/table/state.ts';
 import { FULL_LOG_INTERVAL_MS } from '../../../../src/lib/server/core/log-limit.ts';
 import { KEEP_ALL, type RetentionLimits } from '../../../../src/lib/server/core/retention.ts';
 import { settingsOf } from '../consumers/consumer-harness.ts';

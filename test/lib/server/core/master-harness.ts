@@ -12,7 +12,7 @@ import assert from 'node:assert/strict';
 import type { WriteConcern } from '../../../../src/lib/protocol/appends/write-concern-value.ts';
 import type { SecondaryHealth } from '../../../../src/lib/protocol/cluster/secondary-health.ts';
 import { Coordinator } from '../../../../src/lib/server/consumers/coordinator.ts';
-import { ConsumerReplica } from '../../../../src/lib/server/consumers/replica.ts';
+import { ConsumerReplica } from '../../../../src/lib/server/consumers/table/replica.ts';
 import type { Accepted } from '../../../../src/lib/server/core/appends.ts';
 import type { WaitEnd, Waiter } from '../../../../src/lib/server/core/concerns/write-concern.ts';
 import type { EpochStart } from '../../../../src/lib/server/core/log/epochs.ts';

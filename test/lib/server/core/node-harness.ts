@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict';
 import type { WriteConcern } from '../../../../src/lib/protocol/appends/write-concern-value.ts';
 import { Coordinator } from '../../../../src/lib/server/consumers/coordinator.ts';
-import { ConsumerReplica } from '../../../../src/lib/server/consumers/replica.ts';
+import { ConsumerReplica } from '../../../../src/lib/server/consumers/table/replica.ts';
 import type { AppendRequest } from '../../../../src/lib/server/core/appends.ts';
 import type { WaitEnd } from '../../../../src/lib/server/core/concerns/write-concern.ts';
 import type { HandoverEnd } from '../../../../src/lib/server/core/election/handover.ts';

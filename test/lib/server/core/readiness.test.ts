@@ -5,7 +5,7 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { ConsumerReplica } from '../../../../src/lib/server/consumers/replica.ts';
+import { ConsumerReplica } from '../../../../src/lib/server/consumers/table/replica.ts';
 import type { Restored } from '../../../../src/lib/server/core/log/replica.ts';
 import type { Node } from '../../../../src/lib/server/core/node.ts';
 import { type FrameOptions, frameOf, requestOf, restoredOf } from './fixtures.ts';

@@ -1,7 +1,7 @@
 /** Which node may continue a backup, how a backup begins, and which consumer table it gets. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { DEAD, IN_FLIGHT, READY } from '../../../../src/lib/server/consumers/state.ts';
+import { DEAD, IN_FLIGHT, READY } from '../../../../src/lib/server/consumers/table/state.ts';
 import { MEMORY } from '../../../../src/lib/server/core/log/journal.ts';
 import { Replica } from '../../../../src/lib/server/core/log/replica.ts';
 import {

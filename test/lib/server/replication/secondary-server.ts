@@ -2,7 +2,7 @@
 
 import type { TestContext } from 'node:test';
 import { nodeRoutes } from '../../../../src/lib/server/api/routes.ts';
-import { ConsumerReplica } from '../../../../src/lib/server/consumers/replica.ts';
+import { ConsumerReplica } from '../../../../src/lib/server/consumers/table/replica.ts';
 import { type Journal, MEMORY } from '../../../../src/lib/server/core/log/journal.ts';
 import { packMessages } from '../../../../src/lib/server/core/log/messages.ts';
 import type { Frame } from '../../../../src/lib/server/core/protocol.ts';

@@ -5,7 +5,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { crc32 } from 'node:zlib';
-import type { ConsumerReplica } from '../../../../src/lib/server/consumers/replica.ts';
+import type { ConsumerReplica } from '../../../../src/lib/server/consumers/table/replica.ts';
 import { ConsumerFile } from '../../../../src/lib/server/storage/consumer-file.ts';
 import { Directory } from '../../../../src/lib/server/storage/directory.ts';
 import { type Disk, EXIT_DAMAGED } from '../../../../src/lib/server/storage/disk.ts';

@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import type { ConsumerReplica } from '../../../../src/lib/server/consumers/replica.ts';
+import type { ConsumerReplica } from '../../../../src/lib/server/consumers/table/replica.ts';
 import {
   EXIT_CANNOT_WRITE,
   EXIT_DAMAGED,

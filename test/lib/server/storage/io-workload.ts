@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { setImmediate } from 'node:timers/promises';
 import { TagFilter } from '../../../../src/lib/protocol/tags/tags.ts';
-import { ConsumerReplica } from '../../../../src/lib/server/consumers/replica.ts';
+import { ConsumerReplica } from '../../../../src/lib/server/consumers/table/replica.ts';
 import type { Ballot } from '../../../../src/lib/server/core/ballot.ts';
 import { DamagedError } from '../../../../src/lib/server/core/log/cold-log.ts';
 import { packMessages } from '../../../../src/lib/server/core/log/messages.ts';

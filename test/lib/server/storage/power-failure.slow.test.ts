@@ -6,7 +6,7 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { ConsumerReplica } from '../../../../src/lib/server/consumers/replica.ts';
+import { ConsumerReplica } from '../../../../src/lib/server/consumers/table/replica.ts';
 import { type Ballot, compareBallots } from '../../../../src/lib/server/core/ballot.ts';
 import { type EpochStart, findEpochStart } from '../../../../src/lib/server/core/log/epochs.ts';
 import { packMessages } from '../../../../src/lib/server/core/log/messages.ts';

@@ -4,7 +4,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { crc32 } from 'node:zlib';
-import { ConsumerReplica } from '../../../../src/lib/server/consumers/replica.ts';
+import { ConsumerReplica } from '../../../../src/lib/server/consumers/table/replica.ts';
 import { type Ballot, NO_BALLOT, newerBallot } from '../../../../src/lib/server/core/ballot.ts';
 import { packMessages } from '../../../../src/lib/server/core/log/messages.ts';
 import type { Replica, Restored } from '../../../../src/lib/server/core/log/replica.ts';

@@ -8,8 +8,8 @@ import {
   TAG_BYTES_MAX,
   TAGS_MAX,
 } from '../../../../src/lib/protocol/tags/tags.ts';
-import { ConsumerReplica } from '../../../../src/lib/server/consumers/replica.ts';
-import type { TableSnapshot } from '../../../../src/lib/server/consumers/table.ts';
+import { ConsumerReplica } from '../../../../src/lib/server/consumers/table/replica.ts';
+import type { TableSnapshot } from '../../../../src/lib/server/consumers/table/table.ts';
 import { WHOLE_LIST } from '../../../../src/lib/server/core/log/epochs.ts';
 import { parseSettingsRequest } from '../../../../src/lib/server/wire/consumer-requests.ts';
 import { encodeFrame, parseFrame, readFrame } from '../../../../src/lib/server/wire/frame.ts';

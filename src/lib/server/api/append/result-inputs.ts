@@ -1,7 +1,7 @@
 /** Decodes the preferences of `protocol/appends/result-of.ts` for the core. */
 import { unescape as percentDecode } from 'node:querystring';
 import type { ResultOf } from '../../../protocol/appends/result-of.ts';
-import { parseSeqOfKey } from '../../consumers/idempotency-keys.ts';
+import { parseSeqOfKey } from '../../consumers/delivery/idempotency-keys.ts';
 import type { ResultInputs } from '../../core/result-input.ts';
 import { splitPreferencesAsSent } from '../../http/headers.ts';
 import { badRequest } from '../../wire/fields.ts';

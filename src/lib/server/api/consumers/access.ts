@@ -1,5 +1,5 @@
 /** Runs the requests of `consumers/access.ts`, and turns their rejections into problems. */
-import type { Metered } from '../../consumers/metered-log.ts';
+import type { Metered } from '../../consumers/search/metered-log.ts';
 import type { Rejection } from '../../core/rejection.ts';
 import { toHttpProblem } from '../../http/rejections.ts';
 import type { NodePort } from '../ports.ts';

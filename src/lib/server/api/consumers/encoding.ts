@@ -1,14 +1,14 @@
 /** The parts of a response that pulls share with the descriptions of consumers. */
 
 import { PULL_STREAM } from '../../../protocol/consumers/pull-stream.ts';
-import type { Delivery, DeliveryId } from '../../consumers/delivery.ts';
-import { deriveIdempotencyKey, deriveIdPrefix } from '../../consumers/idempotency-keys.ts';
-import { findKeyTag } from '../../consumers/key-filter.ts';
-import type { Pending } from '../../consumers/pending.ts';
-import type { PullReport } from '../../consumers/pull.ts';
-import { isInReplayedRange } from '../../consumers/replayed-ranges.ts';
-import type { ConsumerState } from '../../consumers/state.ts';
-import { TOO_MANY_DEAD } from '../../consumers/warnings.ts';
+import type { Delivery, DeliveryId } from '../../consumers/delivery/delivery.ts';
+import { deriveIdempotencyKey, deriveIdPrefix } from '../../consumers/delivery/idempotency-keys.ts';
+import type { PullReport } from '../../consumers/delivery/pull.ts';
+import { isInReplayedRange } from '../../consumers/reset/replayed-ranges.ts';
+import { findKeyTag } from '../../consumers/search/key-filter.ts';
+import type { Pending } from '../../consumers/status/pending.ts';
+import { TOO_MANY_DEAD } from '../../consumers/status/warnings.ts';
+import type { ConsumerState } from '../../consumers/table/state.ts';
 import type { Log } from '../../core/log/log.ts';
 import { deliveryIdText } from '../../wire/consumer-requests.ts';
 import { PULL_OFFER_BYTES_MAX } from '../limits.ts';

@@ -3,7 +3,7 @@
  * then names that pull in `Prefer: lost-poll`, and its messages are released at no attempt.
  */
 import type { ServerResponse } from 'node:http';
-import type { DeliveryId } from '../../consumers/delivery.ts';
+import type { DeliveryId } from '../../consumers/delivery/delivery.ts';
 
 /** How long the last pull of a closed stream is remembered, in ms. */
 const KEEP_MS = 10_000;

@@ -9,8 +9,8 @@ import {
   PULL_PONG,
 } from '../../../protocol/consumers/pull-stream.ts';
 import { HttpProblem } from '../../../protocol/problems.ts';
-import type { Delivery, DeliveryId } from '../../consumers/delivery.ts';
-import type { PullReport } from '../../consumers/pull.ts';
+import type { Delivery, DeliveryId } from '../../consumers/delivery/delivery.ts';
+import type { PullReport } from '../../consumers/delivery/pull.ts';
 import { responseAllowance } from '../../http/memory-budget.ts';
 import type { RequestContext } from '../../http/server/request-context.ts';
 import { readCancel } from '../../wire/append-body.ts';

@@ -9,7 +9,7 @@ import {
   type PullRequest,
   type PullResponse,
   type PullWait,
-} from '../../consumers/pull.ts';
+} from '../../consumers/delivery/pull.ts';
 import { findWait, splitPreferences, type WaitPreference } from '../../http/headers.ts';
 import { toHttpProblem } from '../../http/rejections.ts';
 import type { RequestContext } from '../../http/server/request-context.ts';

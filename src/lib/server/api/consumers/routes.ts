@@ -21,11 +21,11 @@ import {
   setFilter,
   setPaused,
 } from '../../consumers/commands.ts';
-import { type MessageStatus, readMessageStatus } from '../../consumers/message-status.ts';
-import type { Metered } from '../../consumers/metered-log.ts';
-import { getTable } from '../../consumers/replica.ts';
-import { findEarlierReset } from '../../consumers/reset.ts';
-import type { ConsumerState } from '../../consumers/state.ts';
+import { findEarlierReset } from '../../consumers/reset/reset.ts';
+import type { Metered } from '../../consumers/search/metered-log.ts';
+import { type MessageStatus, readMessageStatus } from '../../consumers/status/message-status.ts';
+import { getTable } from '../../consumers/table/replica.ts';
+import type { ConsumerState } from '../../consumers/table/state.ts';
 import type { Rejection } from '../../core/rejection.ts';
 import { parseIdempotencyKey, requireContentType } from '../../http/headers.ts';
 import { toHttpProblem } from '../../http/rejections.ts';

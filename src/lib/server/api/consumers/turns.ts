@@ -3,7 +3,7 @@
  * work (`MeteredLog`), and they load blocks in the background.
  */
 import type { ServerResponse } from 'node:http';
-import { type Metered, MeteredLog, Paused } from '../../consumers/metered-log.ts';
+import { type Metered, MeteredLog, Paused } from '../../consumers/search/metered-log.ts';
 import type { Log } from '../../core/log/log.ts';
 import { requireOpen } from '../../http/server/closed.ts';
 import { prefetch } from '../../replication/prefetch.ts';

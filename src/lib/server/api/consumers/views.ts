@@ -4,29 +4,32 @@ import { FEATURES } from '../../../protocol/cluster/features.ts';
 import type { TagFilter } from '../../../protocol/tags/tags.ts';
 import type { Consumer } from '../../consumers/consumer.ts';
 import { getCoordinator } from '../../consumers/coordinator.ts';
-import { DelayedCount } from '../../consumers/delayed-count.ts';
-import { checkOrderKey } from '../../consumers/key-filter.ts';
-import type { Metered, MeteredLog } from '../../consumers/metered-log.ts';
-import { beginMeasuringOldest, findOldestUnfinished } from '../../consumers/oldest-unfinished.ts';
-import { beginListing, type Pending, type PendingQuery } from '../../consumers/pending.ts';
 import {
   beginFilterPreview,
   beginKeyPreview,
   beginPreview,
   type ResetPreview,
-} from '../../consumers/preview.ts';
-import { type ReplayRequest, resolveReplay } from '../../consumers/replay.ts';
-import { getTable } from '../../consumers/replica.ts';
-import { type ResetTarget, resolveTarget } from '../../consumers/reset.ts';
-import type { ConsumerState } from '../../consumers/state.ts';
+} from '../../consumers/reset/preview.ts';
+import { type ReplayRequest, resolveReplay } from '../../consumers/reset/replay.ts';
+import { type ResetTarget, resolveTarget } from '../../consumers/reset/reset.ts';
+import { checkOrderKey } from '../../consumers/search/key-filter.ts';
+import type { Metered, MeteredLog } from '../../consumers/search/metered-log.ts';
+import { DelayedCount } from '../../consumers/status/delayed-count.ts';
+import {
+  beginMeasuringOldest,
+  findOldestUnfinished,
+} from '../../consumers/status/oldest-unfinished.ts';
+import { beginListing, type Pending, type PendingQuery } from '../../consumers/status/pending.ts';
 import {
   type ConsumerCounts,
   completeCount,
   copyConsumer,
   readCounts,
-} from '../../consumers/status.ts';
-import { explainStop } from '../../consumers/warnings.ts';
-import { readWorkerStatus, type WorkerStatus } from '../../consumers/worker-status.ts';
+} from '../../consumers/status/status.ts';
+import { explainStop } from '../../consumers/status/warnings.ts';
+import { readWorkerStatus, type WorkerStatus } from '../../consumers/status/worker-status.ts';
+import { getTable } from '../../consumers/table/replica.ts';
+import type { ConsumerState } from '../../consumers/table/state.ts';
 import { AgeIndex } from '../../core/log/age-index.ts';
 import { unlessDamaged } from '../../core/log/cold-log.ts';
 import type { Node } from '../../core/node.ts';

@@ -3,7 +3,7 @@
 import type { AddressInfo } from 'node:net';
 import { setTimeout } from 'node:timers/promises';
 import type { CorsOrigins } from '../../api/cors-origins.ts';
-import { ConsumerReplica } from '../../consumers/replica.ts';
+import { ConsumerReplica } from '../../consumers/table/replica.ts';
 import { isLoopback } from '../../http/loopback.ts';
 import {
   createServer,

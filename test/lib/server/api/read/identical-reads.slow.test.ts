@@ -11,7 +11,7 @@ import { describe, it, type TestContext } from 'node:test';
 import fc from 'fast-check';
 import type { LogView, NodePort } from '../../../../../src/lib/server/api/ports.ts';
 import { listRoute } from '../../../../../src/lib/server/api/read/messages.ts';
-import { ConsumerReplica } from '../../../../../src/lib/server/consumers/replica.ts';
+import { ConsumerReplica } from '../../../../../src/lib/server/consumers/table/replica.ts';
 import type { LogKeys } from '../../../../../src/lib/server/core/keys/log-keys.ts';
 import { Applier } from '../../../../../src/lib/server/core/log/apply.ts';
 import type { Log } from '../../../../../src/lib/server/core/log/log.ts';

@@ -15,7 +15,7 @@ import type { NodePort } from '../../../../../src/lib/server/api/ports.ts';
 import { readEntry } from '../../../../../src/lib/server/api/read/entry.ts';
 import { READS_TURN_MS } from '../../../../../src/lib/server/api/read/limits.ts';
 import { listRoute } from '../../../../../src/lib/server/api/read/messages.ts';
-import { ConsumerReplica } from '../../../../../src/lib/server/consumers/replica.ts';
+import { ConsumerReplica } from '../../../../../src/lib/server/consumers/table/replica.ts';
 import { packMessages } from '../../../../../src/lib/server/core/log/messages.ts';
 import {
   memoryBudget,

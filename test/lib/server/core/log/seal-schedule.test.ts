@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { ConsumerReplica } from '../../../../../src/lib/server/consumers/replica.ts';
+import { ConsumerReplica } from '../../../../../src/lib/server/consumers/table/replica.ts';
 import { packMessages } from '../../../../../src/lib/server/core/log/messages.ts';
 import {
   SEAL_INTERVAL_MS,

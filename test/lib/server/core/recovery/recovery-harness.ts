@@ -4,7 +4,7 @@
  */
 
 import assert from 'node:assert/strict';
-import { ConsumerReplica } from '../../../../../src/lib/server/consumers/replica.ts';
+import { ConsumerReplica } from '../../../../../src/lib/server/consumers/table/replica.ts';
 import { ListedVoters } from '../../../../../src/lib/server/core/election/listed-voters.ts';
 import { Membership } from '../../../../../src/lib/server/core/election/membership.ts';
 import { Applier } from '../../../../../src/lib/server/core/log/apply.ts';
