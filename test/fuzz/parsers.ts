@@ -19,7 +19,7 @@ import {
   parsePosition,
   parseQuery,
   timeParameter,
-} from '../../src/lib/server/http/server/query.ts';
+} from '../../src/lib/server/http/inbound/query.ts';
 import { parseAck } from '../../src/lib/server/wire/ack.ts';
 import { parseAppend, parseW, parseWText } from '../../src/lib/server/wire/append-body.ts';
 import { parseEventId } from '../../src/lib/server/wire/event-id.ts';

@@ -1,6 +1,6 @@
 /** Shared test helpers: seeded random values, and a log's messages as strings. */
 import type { Log } from '../../src/lib/server/core/log/log.ts';
-import type { HeartbeatRequest, Prepare } from '../../src/lib/server/core/protocol.ts';
+import type { HeartbeatRequest, Prepare } from '../../src/lib/server/core/rpc.ts';
 import { seededRandom } from '../../src/lib/server/runtime/random.ts';
 import { isInDepth } from '../support/depth.ts';
 

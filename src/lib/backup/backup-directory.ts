@@ -6,8 +6,8 @@
 
 import type { TableSnapshot, TableStore } from '../server/consumers/table/table.ts';
 import { Replica } from '../server/core/log/replica.ts';
-import type { Frame } from '../server/core/protocol.ts';
 import type { LogEvent } from '../server/core/rejection.ts';
+import type { Frame } from '../server/core/rpc.ts';
 import { compareVersions } from '../server/core/side-table.ts';
 import {
   type BackupEnd,

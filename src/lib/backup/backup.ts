@@ -12,7 +12,7 @@ import {
   preferTlsError,
 } from '../sdk/client/errors.ts';
 import type { Transport } from '../sdk/client/transport.ts';
-import type { Frame } from '../server/core/protocol.ts';
+import type { Frame } from '../server/core/rpc.ts';
 import type { BackupEnd } from '../server/replication/backup-rules.ts';
 import { type BackupContents, BackupDirectory } from './backup-directory.ts';
 import { explainFailure, explainRejection } from './errors.ts';

@@ -8,7 +8,7 @@ import { type Health, isMember, readHealth } from '../sdk/client/admin/health.ts
 import { CancelScope } from '../sdk/client/cancel-scope.ts';
 import { NoAnswerError } from '../sdk/client/errors.ts';
 import { type Transport, toClientError } from '../sdk/client/transport.ts';
-import type { Frame } from '../server/core/protocol.ts';
+import type { Frame } from '../server/core/rpc.ts';
 import type { BackupEnd } from '../server/replication/backup-rules.ts';
 import { readFrame } from '../server/wire/frame.ts';
 

@@ -1,5 +1,5 @@
 /** Finds the nodes that do not require a token that the command has, as when systemd has ignored its line. */
-import { NOT_A_BROWSER } from '../server/http/server/csrf.ts';
+import { NOT_A_BROWSER } from '../server/http/inbound/csrf.ts';
 import { envVar, findToken } from './cluster.ts';
 import type { NodeResponse } from './cluster-view.ts';
 

@@ -6,10 +6,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ProblemError } from '../../client.ts';
 import { hasBearerToken } from '../server/http/headers.ts';
-import { readBody } from '../server/http/server/body.ts';
-import { isCrossOrigin, METHODS, sendPreflight } from '../server/http/server/cors.ts';
-import { type RequestContext, send, sendJson } from '../server/http/server/request-context.ts';
-import { createServer, type NodeServer } from '../server/http/server/server.ts';
+import { readBody } from '../server/http/inbound/body.ts';
+import { isCrossOrigin, METHODS, sendPreflight } from '../server/http/inbound/cors.ts';
+import { type RequestContext, send, sendJson } from '../server/http/inbound/request-context.ts';
+import { createServer, type NodeServer } from '../server/http/inbound/server.ts';
 import {
   type Append,
   type Create,

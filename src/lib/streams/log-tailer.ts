@@ -5,7 +5,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MasterHealth, ReplicatedLogClient } from '../../client.ts';
-import { onImmediate } from '../server/http/server/immediate-queue.ts';
+import { onImmediate } from '../server/http/inbound/immediate-queue.ts';
 import { type Command, encode, NO_DATA } from './commands.ts';
 import { type Outcome, RequestError } from './outcome.ts';
 import { CLUSTER_TIMEOUT_MS, PendingCommands } from './pending-commands.ts';

@@ -5,7 +5,7 @@
  */
 import { ProblemError } from '../../client.ts';
 import { newKey } from '../sdk/client/append/idempotency-key.ts';
-import { onImmediate } from '../server/http/server/immediate-queue.ts';
+import { onImmediate } from '../server/http/inbound/immediate-queue.ts';
 import { Coalescer } from '../server/wire/coalescer.ts';
 import type { LoggedCommand, Write } from './commands.ts';
 import { type Outcome, RequestError } from './outcome.ts';

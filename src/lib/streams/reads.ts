@@ -1,8 +1,8 @@
 /** `GET` and `HEAD` of a stream: catch-up reads, long polls and server-sent events. */
 
 import { matchesEtag } from '../server/http/headers.ts';
-import { whenClosed } from '../server/http/server/closed.ts';
-import type { RequestContext } from '../server/http/server/request-context.ts';
+import { whenClosed } from '../server/http/inbound/closed.ts';
+import type { RequestContext } from '../server/http/inbound/request-context.ts';
 import type { Offset } from './commands.ts';
 import type { LogTailer } from './log-tailer.ts';
 import { badRequest, rejectionError } from './outcome.ts';

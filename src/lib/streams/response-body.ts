@@ -4,7 +4,7 @@
  * Slices are copies, because a view would keep the stream's whole buffer in memory.
  */
 import type { ServerResponse } from 'node:http';
-import { readyForMore } from '../server/http/server/request-context.ts';
+import { readyForMore } from '../server/http/inbound/request-context.ts';
 import { isJson, normalizeMediaType, type Stream } from './stream.ts';
 
 /** A multiple of three, so that base64 needs no padding between slices. */

@@ -4,12 +4,8 @@ import type { ProbeResponse } from '../../../src/lib/server/core/election/probin
 import type { Master } from '../../../src/lib/server/core/master.ts';
 import type { Member } from '../../../src/lib/server/core/member-list.ts';
 import type { NodeEffects } from '../../../src/lib/server/core/node-ports.ts';
-import type {
-  Frame,
-  HeartbeatRequest,
-  OutgoingFrame,
-} from '../../../src/lib/server/core/protocol.ts';
 import type { LogEvent } from '../../../src/lib/server/core/rejection.ts';
+import type { Frame, HeartbeatRequest, OutgoingFrame } from '../../../src/lib/server/core/rpc.ts';
 import { TIMES } from '../world/config.ts';
 import { exportLog, roundTrip } from '../world/frames.ts';
 import type { Pod } from './pod.ts';

@@ -4,13 +4,13 @@
  */
 import type { Accepted } from '../../../src/lib/server/core/appends.ts';
 import type { Master } from '../../../src/lib/server/core/master.ts';
+import type { Rejection } from '../../../src/lib/server/core/rejection.ts';
 import type {
   Ack,
   Frame,
   HeartbeatRequest,
   HeartbeatResponse,
-} from '../../../src/lib/server/core/protocol.ts';
-import type { Rejection } from '../../../src/lib/server/core/rejection.ts';
+} from '../../../src/lib/server/core/rpc.ts';
 import type { FrameResponse } from '../../../src/lib/server/core/secondary.ts';
 import type { Received } from '../clients/pull-server.ts';
 import type { Unless } from '../clients/tag-workload.ts';

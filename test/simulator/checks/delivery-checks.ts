@@ -6,7 +6,7 @@ import type { DeliveryId } from '../../../src/lib/server/consumers/delivery/deli
 import { getTable } from '../../../src/lib/server/consumers/table/replica.ts';
 import { type ConsumerState, IN_FLIGHT } from '../../../src/lib/server/consumers/table/state.ts';
 import type { Master } from '../../../src/lib/server/core/master.ts';
-import type { Prepare } from '../../../src/lib/server/core/protocol.ts';
+import type { Prepare } from '../../../src/lib/server/core/rpc.ts';
 import type { Received } from '../clients/pull-server.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';

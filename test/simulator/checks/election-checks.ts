@@ -11,13 +11,13 @@ import {
   isVoter,
   type MemberList,
 } from '../../../src/lib/server/core/member-list.ts';
+import type { Rejection } from '../../../src/lib/server/core/rejection.ts';
 import type {
   Ack,
   Frame,
   HeartbeatRequest,
   HeartbeatResponse,
-} from '../../../src/lib/server/core/protocol.ts';
-import type { Rejection } from '../../../src/lib/server/core/rejection.ts';
+} from '../../../src/lib/server/core/rpc.ts';
 import type { FrameResponse } from '../../../src/lib/server/core/secondary.ts';
 import { TIMES } from '../world/config.ts';
 import type { Machine } from '../world/machine.ts';

@@ -8,7 +8,7 @@ import { BUFFERED_MESSAGES_MAX } from '../../../src/lib/server/core/log/hold-bac
 import type { Log } from '../../../src/lib/server/core/log/log.ts';
 import type { Master } from '../../../src/lib/server/core/master.ts';
 import type { Node } from '../../../src/lib/server/core/node.ts';
-import type { Frame } from '../../../src/lib/server/core/protocol.ts';
+import type { Frame } from '../../../src/lib/server/core/rpc.ts';
 import type { FrameResponse } from '../../../src/lib/server/core/secondary.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Observer, SentAppends } from './checker.ts';

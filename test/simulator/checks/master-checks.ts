@@ -9,14 +9,14 @@ import type { Accepted } from '../../../src/lib/server/core/appends.ts';
 import type { Ballot } from '../../../src/lib/server/core/ballot.ts';
 import type { Waiter } from '../../../src/lib/server/core/concerns/write-concern.ts';
 import type { Master } from '../../../src/lib/server/core/master.ts';
+import type { Rejection } from '../../../src/lib/server/core/rejection.ts';
 import type {
   Ack,
   Frame,
   HeartbeatRequest,
   HeartbeatResponse,
   Prepare,
-} from '../../../src/lib/server/core/protocol.ts';
-import type { Rejection } from '../../../src/lib/server/core/rejection.ts';
+} from '../../../src/lib/server/core/rpc.ts';
 import type { FrameResponse } from '../../../src/lib/server/core/secondary.ts';
 import { TIMES, WAITING_MAX } from '../world/config.ts';
 import type { Machine } from '../world/machine.ts';

@@ -5,12 +5,12 @@
 
 import type { Ballot } from '../../../src/lib/server/core/ballot.ts';
 import type { MemberList } from '../../../src/lib/server/core/member-list.ts';
+import type { Rejection } from '../../../src/lib/server/core/rejection.ts';
 import type {
   Frame,
   HeartbeatRequest,
   HeartbeatResponse,
-} from '../../../src/lib/server/core/protocol.ts';
-import type { Rejection } from '../../../src/lib/server/core/rejection.ts';
+} from '../../../src/lib/server/core/rpc.ts';
 import type { FrameResponse } from '../../../src/lib/server/core/secondary.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';

@@ -10,7 +10,7 @@ import type {
   HeartbeatRequest,
   HeartbeatResponse,
   Prepare,
-} from '../../../src/lib/server/core/protocol.ts';
+} from '../../../src/lib/server/core/rpc.ts';
 import { REFUSED } from '../world/connection-errors.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';

@@ -5,12 +5,12 @@
  */
 
 import { type Ballot, isSameBallot } from '../../../src/lib/server/core/ballot.ts';
+import type { Rejection } from '../../../src/lib/server/core/rejection.ts';
 import type {
   Frame,
   HeartbeatRequest,
   HeartbeatResponse,
-} from '../../../src/lib/server/core/protocol.ts';
-import type { Rejection } from '../../../src/lib/server/core/rejection.ts';
+} from '../../../src/lib/server/core/rpc.ts';
 import { TIMES } from '../world/config.ts';
 import { REFUSED } from '../world/connection-errors.ts';
 import type { Machine } from '../world/machine.ts';

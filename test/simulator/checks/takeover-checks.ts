@@ -11,7 +11,7 @@ import type {
   HeartbeatRequest,
   HeartbeatResponse,
   Prepare,
-} from '../../../src/lib/server/core/protocol.ts';
+} from '../../../src/lib/server/core/rpc.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { Call, Checker, Observer, SentAppends } from './checker.ts';

@@ -5,7 +5,7 @@ import { getTable } from '../../../src/lib/server/consumers/table/replica.ts';
 import type { ConsumerState } from '../../../src/lib/server/consumers/table/state.ts';
 import type { Master } from '../../../src/lib/server/core/master.ts';
 import type { Node } from '../../../src/lib/server/core/node.ts';
-import type { Prepare } from '../../../src/lib/server/core/protocol.ts';
+import type { Prepare } from '../../../src/lib/server/core/rpc.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { Observer } from './checker.ts';

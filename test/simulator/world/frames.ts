@@ -1,7 +1,7 @@
 /** Frames as they arrive from the network, encoded and decoded by the production code. */
 import { WHOLE_LIST } from '../../../src/lib/server/core/log/epochs.ts';
 import type { Master } from '../../../src/lib/server/core/master.ts';
-import type { Frame, OutgoingFrame, Prepare } from '../../../src/lib/server/core/protocol.ts';
+import type { Frame, OutgoingFrame, Prepare } from '../../../src/lib/server/core/rpc.ts';
 import type { Secondary } from '../../../src/lib/server/core/secondary.ts';
 import { encodeFrame, readFrame } from '../../../src/lib/server/wire/frame.ts';
 

@@ -12,13 +12,13 @@ import { Log } from '../../../src/lib/server/core/log/log.ts';
 import type { ServiceHost } from '../../../src/lib/server/core/master-service.ts';
 import { Node } from '../../../src/lib/server/core/node.ts';
 import type { NodeConfig } from '../../../src/lib/server/core/node-ports.ts';
+import type { Rejection } from '../../../src/lib/server/core/rejection.ts';
+import { LINGER } from '../../../src/lib/server/core/replication/linger.ts';
 import type {
   Frame,
   HeartbeatRequest,
   HeartbeatResponse,
-} from '../../../src/lib/server/core/protocol.ts';
-import type { Rejection } from '../../../src/lib/server/core/rejection.ts';
-import { LINGER } from '../../../src/lib/server/core/replication/linger.ts';
+} from '../../../src/lib/server/core/rpc.ts';
 import type { FrameResponse } from '../../../src/lib/server/core/secondary.ts';
 import { must } from '../checks/invariant-ids.ts';
 import { countBlocks } from './block-meter.ts';

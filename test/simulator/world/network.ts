@@ -8,15 +8,15 @@ import { getTable } from '../../../src/lib/server/consumers/table/replica.ts';
 import type { TableSnapshot } from '../../../src/lib/server/consumers/table/table.ts';
 import type { Master } from '../../../src/lib/server/core/master.ts';
 import type { NodeEffects } from '../../../src/lib/server/core/node-ports.ts';
+import type { LogEvent } from '../../../src/lib/server/core/rejection.ts';
+import { WINDOW_FRAMES_MAX } from '../../../src/lib/server/core/replication/outgoing-stream.ts';
 import type {
   Ack,
   Frame,
   HeartbeatRequest,
   HeartbeatResponse,
   OutgoingFrame,
-} from '../../../src/lib/server/core/protocol.ts';
-import type { LogEvent } from '../../../src/lib/server/core/rejection.ts';
-import { WINDOW_FRAMES_MAX } from '../../../src/lib/server/core/replication/outgoing-stream.ts';
+} from '../../../src/lib/server/core/rpc.ts';
 import type { FrameResponse } from '../../../src/lib/server/core/secondary.ts';
 import { parseTableSnapshot } from '../../../src/lib/server/wire/consumer-table.ts';
 import type { Call } from '../checks/checker.ts';

@@ -14,7 +14,7 @@ import type { Entry, Environment } from '../../../src/lib/launcher/topology.ts';
 import { ConsumerReplica } from '../../../src/lib/server/consumers/table/replica.ts';
 import { MEMORY } from '../../../src/lib/server/core/log/journal.ts';
 import type { NodeEffects } from '../../../src/lib/server/core/node-ports.ts';
-import { createServer, type NodeServer } from '../../../src/lib/server/http/server/server.ts';
+import { createServer, type NodeServer } from '../../../src/lib/server/http/inbound/server.ts';
 import type { NodeDriver } from '../../../src/lib/server/runtime/driver.ts';
 import { Logger } from '../../../src/lib/server/runtime/logging/logger.ts';
 import { DRAIN_MS } from '../../../src/lib/server/runtime/process/lifecycle.ts';

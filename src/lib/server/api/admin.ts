@@ -6,9 +6,9 @@
 import { HttpProblem } from '../../protocol/problems.ts';
 import type { HandoverEnd } from '../core/election/handover.ts';
 import type { MasterInfo } from '../core/node-ports.ts';
-import { isBrowser } from '../http/server/csrf.ts';
-import { type RequestContext, sendJson } from '../http/server/request-context.ts';
-import { JSON_ONLY, type Route, route } from '../http/server/server.ts';
+import { isBrowser } from '../http/inbound/csrf.ts';
+import { type RequestContext, sendJson } from '../http/inbound/request-context.ts';
+import { JSON_ONLY, type Route, route } from '../http/inbound/server.ts';
 import { type BodyOf, badRequest, type Fields, parseJson, requireObject } from '../wire/fields.ts';
 import { readJsonBody } from './json-body.ts';
 import { SMALL_BODY_BYTES_MAX } from './limits.ts';

@@ -13,11 +13,11 @@ import { HttpProblem } from '../../protocol/problems.ts';
 import { getTable } from '../consumers/table/replica.ts';
 import { type EpochStart, endOfStart, findEpochStart, WHOLE_LIST } from '../core/log/epochs.ts';
 import type { Role } from '../core/role.ts';
+import { isClosed } from '../http/inbound/closed.ts';
+import { positiveParameter } from '../http/inbound/query.ts';
+import { type RequestContext, readyForMore, writeAll } from '../http/inbound/request-context.ts';
+import { type Route, route } from '../http/inbound/server.ts';
 import { toHttpProblem } from '../http/rejections.ts';
-import { isClosed } from '../http/server/closed.ts';
-import { positiveParameter } from '../http/server/query.ts';
-import { type RequestContext, readyForMore, writeAll } from '../http/server/request-context.ts';
-import { type Route, route } from '../http/server/server.ts';
 import {
   type BackupEnd,
   checkBackupEnd,

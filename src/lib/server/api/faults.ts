@@ -7,9 +7,9 @@
 
 import { HttpProblem } from '../../protocol/problems.ts';
 import type { Member } from '../core/member-list.ts';
-import { decodePathSegment } from '../http/server/query.ts';
-import { type RequestContext, sendJson } from '../http/server/request-context.ts';
-import { JSON_ONLY, type Route, route } from '../http/server/server.ts';
+import { decodePathSegment } from '../http/inbound/query.ts';
+import { type RequestContext, sendJson } from '../http/inbound/request-context.ts';
+import { JSON_ONLY, type Route, route } from '../http/inbound/server.ts';
 import {
   callPeer,
   describeFailure,

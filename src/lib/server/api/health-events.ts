@@ -8,7 +8,7 @@
  */
 import type { ServerResponse } from 'node:http';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { RequestContext } from '../http/server/request-context.ts';
+import type { RequestContext } from '../http/inbound/request-context.ts';
 import { HEALTH_COMMENT_MS, HEALTH_PAUSE_FACTOR, HEALTH_POLL_MS } from './limits.ts';
 import type { NodePort } from './ports.ts';
 import { startEventStream } from './read/sse-tail.ts';

@@ -7,9 +7,9 @@ import type { SecondaryHealth } from '../../protocol/cluster/secondary-health.ts
 import { HttpProblem } from '../../protocol/problems.ts';
 import type { Master } from '../core/master.ts';
 import { KEEP_ALL } from '../core/retention.ts';
+import { type RequestContext, sendJson } from '../http/inbound/request-context.ts';
+import { JSON_ONLY, type Route, route } from '../http/inbound/server.ts';
 import { toHttpProblem } from '../http/rejections.ts';
-import { type RequestContext, sendJson } from '../http/server/request-context.ts';
-import { JSON_ONLY, type Route, route } from '../http/server/server.ts';
 import { HealthFeed } from './health-events.ts';
 import { confirmLeadership, mayHaveElectedMaster } from './leadership-check.ts';
 import type { DiskSpace, NodePort } from './ports.ts';

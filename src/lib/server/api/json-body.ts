@@ -5,8 +5,8 @@
 
 import { HttpProblem } from '../../protocol/problems.ts';
 import { requireContentType } from '../http/headers.ts';
-import { readBody } from '../http/server/body.ts';
-import type { RequestContext } from '../http/server/request-context.ts';
+import { readBody } from '../http/inbound/body.ts';
+import type { RequestContext } from '../http/inbound/request-context.ts';
 import { toUtf8 } from '../wire/fields.ts';
 import { isUnquoted } from '../wire/json-hints.ts';
 import { SMALL_BODY_BYTES_MAX } from './limits.ts';

@@ -8,12 +8,12 @@ import { NDJSON } from '../../protocol/appends/bulk-request.ts';
 import { BUFFER_FREE_BYTES } from '../../protocol/encoding/byte-buffer.ts';
 import { LineSplitter, LineTooLong } from '../../protocol/encoding/lines.ts';
 import { HttpProblem } from '../../protocol/problems.ts';
+import { tooSlow } from '../http/inbound/body.ts';
+import { onImmediate } from '../http/inbound/immediate-queue.ts';
+import { type RequestContext, STREAMED } from '../http/inbound/request-context.ts';
+import { Reservation } from '../http/inbound/reservation.ts';
 import { BODY_TIMEOUT_MS } from '../http/limits.ts';
 import { memoryBudget } from '../http/memory-budget.ts';
-import { tooSlow } from '../http/server/body.ts';
-import { onImmediate } from '../http/server/immediate-queue.ts';
-import { type RequestContext, STREAMED } from '../http/server/request-context.ts';
-import { Reservation } from '../http/server/reservation.ts';
 import { rejection } from './append/bulk-append.ts';
 
 /**

@@ -9,6 +9,10 @@ import { type Member, type MemberList, parseMemberList } from '../core/member-li
 import type { MasterInfo } from '../core/node-ports.ts';
 import type { Rejection } from '../core/rejection.ts';
 import { requireConditions } from '../http/headers.ts';
+import { requireOpen } from '../http/inbound/closed.ts';
+import { decodePathSegment } from '../http/inbound/query.ts';
+import { type RequestContext, sendJson } from '../http/inbound/request-context.ts';
+import { JSON_ONLY, type Route, route } from '../http/inbound/server.ts';
 import { TIMER_MS_MAX } from '../http/limits.ts';
 import { isLoopback } from '../http/loopback.ts';
 import {
@@ -20,10 +24,6 @@ import {
   parseOrigin,
 } from '../http/node-address.ts';
 import { toHttpProblem } from '../http/rejections.ts';
-import { requireOpen } from '../http/server/closed.ts';
-import { decodePathSegment } from '../http/server/query.ts';
-import { type RequestContext, sendJson } from '../http/server/request-context.ts';
-import { JSON_ONLY, type Route, route } from '../http/server/server.ts';
 import { runProbes } from '../replication/run-probes.ts';
 import { badRequest, isCount, isPeerName, parseJson, requireObject } from '../wire/fields.ts';
 import { readJsonBody } from './json-body.ts';

@@ -2,8 +2,8 @@
  * `GET /openapi.json`: the API description, pretty-printed. The file is generated from
  * `openapi.yaml` (`npm run openapi`), and the tests validate every response against it.
  */
-import type { Route } from '../http/server/server.ts';
-import { readSourceFile, staticRoute } from '../http/server/static-response.ts';
+import type { Route } from '../http/inbound/server.ts';
+import { readSourceFile, staticRoute } from '../http/inbound/static-response.ts';
 
 export const DESCRIPTION_FILE = new URL('openapi.json', import.meta.url);
 

@@ -1,7 +1,7 @@
 /** The inbound half of the injected partition: it closes the connections of other nodes. */
-import { requireOpen, whenClosed } from '../http/server/closed.ts';
-import type { RequestContext } from '../http/server/request-context.ts';
-import type { Route } from '../http/server/server.ts';
+import { requireOpen, whenClosed } from '../http/inbound/closed.ts';
+import type { RequestContext } from '../http/inbound/request-context.ts';
+import type { Route } from '../http/inbound/server.ts';
 import { isForwarded } from './forward/master-retry.ts';
 import type { NodePort } from './ports.ts';
 

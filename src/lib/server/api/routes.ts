@@ -5,8 +5,8 @@
 
 import type { HeartbeatConfig } from '../core/replication/heartbeat.ts';
 import { PAUSE_MS } from '../core/replication/pause-detector.ts';
-import { type RequestContext, send } from '../http/server/request-context.ts';
-import { JSON_ONLY, type Route, route } from '../http/server/server.ts';
+import { type RequestContext, send } from '../http/inbound/request-context.ts';
+import { JSON_ONLY, type Route, route } from '../http/inbound/server.ts';
 import { repairRoute, replicationRoutes } from '../replication/routes.ts';
 import { EXPOSITION_TYPE } from '../wire/exposition.ts';
 import { adminRoutes } from './admin.ts';

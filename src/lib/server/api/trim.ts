@@ -2,10 +2,10 @@
 
 import { HttpProblem } from '../../protocol/problems.ts';
 import { requireConditions } from '../http/headers.ts';
+import { parseQuery, positiveParameter } from '../http/inbound/query.ts';
+import { type RequestContext, sendJson } from '../http/inbound/request-context.ts';
+import { JSON_ONLY, type Route, route } from '../http/inbound/server.ts';
 import { toHttpProblem } from '../http/rejections.ts';
-import { parseQuery, positiveParameter } from '../http/server/query.ts';
-import { type RequestContext, sendJson } from '../http/server/request-context.ts';
-import { JSON_ONLY, type Route, route } from '../http/server/server.ts';
 import { originFields } from '../http/trace.ts';
 import type { AtMaster } from './forward/at-master.ts';
 import { type LogView, type NodePort, requireMaster } from './ports.ts';

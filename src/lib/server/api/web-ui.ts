@@ -6,8 +6,8 @@
 
 import type { IncomingMessage } from 'node:http';
 import { posix } from 'node:path';
-import type { Route } from '../http/server/server.ts';
-import { digest, readSourceFile, staticRoute } from '../http/server/static-response.ts';
+import type { Route } from '../http/inbound/server.ts';
+import { digest, readSourceFile, staticRoute } from '../http/inbound/static-response.ts';
 
 const STYLES = ['base', 'log', 'forms', 'side', 'cluster', 'consumers'].map(
   (name) => `styles/${name}.css`,

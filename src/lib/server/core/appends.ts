@@ -12,9 +12,9 @@ import { measureMessages } from './log/log.ts';
 import type { PackedMessages } from './log/messages.ts';
 import type { Replica } from './log/replica.ts';
 import type { LogLimit, LogLimits } from './log-limit.ts';
-import type { Prepare } from './protocol.ts';
 import type { Rejection } from './rejection.ts';
 import { checkInputs, type ResultInputs } from './result-input.ts';
+import type { Prepare } from './rpc.ts';
 import type { Condition } from './tags/condition.ts';
 
 export interface AppendLimits extends LogLimits {

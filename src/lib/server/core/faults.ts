@@ -4,8 +4,8 @@
  * after it is applied.
  */
 import { copyMessages, packMessages } from './log/messages.ts';
-import type { Frame } from './protocol.ts';
 import { frameEvent, type LogEvent, type Rejection } from './rejection.ts';
+import type { Frame } from './rpc.ts';
 
 /** Limit on the bytes of delayed frames. Further frames are rejected. */
 export const DELAYED_BYTES_MAX = 64 * 1024 * 1024;

@@ -10,8 +10,8 @@
  * been ignored stays ignored, so that a running test copy cannot take over during a restart.
  */
 import { type Ballot, isSameBallot } from './ballot.ts';
-import type { FixedMaster, HeartbeatRequest, LiveMaster } from './protocol.ts';
 import type { LogEvent } from './rejection.ts';
+import type { FixedMaster, HeartbeatRequest, LiveMaster } from './rpc.ts';
 
 /** A master is live until this many of its heartbeats are missing. */
 const LIVE_HEARTBEATS = 3;

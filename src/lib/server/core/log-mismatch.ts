@@ -2,9 +2,10 @@
  * Detects that the cluster has a different log than this node, as after a restore that has left it out. The
  * node then reports that, and is not ready. Replication and elections do not depend on it.
  */
-import type { HeartbeatRequest } from './protocol.ts';
+
 import { majorityOf } from './quorum.ts';
 import type { LogEvent } from './rejection.ts';
+import type { HeartbeatRequest } from './rpc.ts';
 
 const ADVICE =
   "If the cluster's log is the right one, stop this node, move its DATA_DIR away if it has one, and start it empty";

@@ -4,7 +4,7 @@
  * are in ms.
  */
 import { lacksFeature } from '../../protocol/cluster/features.ts';
-import type { HeartbeatRequest } from './protocol.ts';
+import type { HeartbeatRequest } from './rpc.ts';
 
 export class MasterContact {
   /** The source address and port of the last heartbeat from a master; null if it had no port. */

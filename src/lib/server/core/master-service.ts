@@ -3,9 +3,9 @@
  * creates its own service, which must be as deterministic as the core.
  */
 import type { Feature } from '../../protocol/cluster/features.ts';
-import type { Prepare } from './protocol.ts';
 import type { LogEvent } from './rejection.ts';
 import { ALLOW_ALL_TRIMS, type TrimPermission } from './retention.ts';
+import type { Prepare } from './rpc.ts';
 import { NO_VERSION, type TableSource } from './side-table.ts';
 
 export interface MasterService {

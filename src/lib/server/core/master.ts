@@ -50,7 +50,6 @@ import type {
 } from './master-ports.ts';
 import { createIdleService, type MasterService } from './master-service.ts';
 import type { Member } from './member-list.ts';
-import type { Ack, Frame, HeartbeatResponse, Prepare } from './protocol.ts';
 import { majorityOf } from './quorum.ts';
 import { appliedLogId } from './recovery/best-log.ts';
 import { Recovery } from './recovery/recovery.ts';
@@ -61,6 +60,7 @@ import type { Peer } from './replication/peer.ts';
 import { reportsNewerBallot } from './replication/response-validation.ts';
 import { KEEP_ALL, Retention } from './retention.ts';
 import { Role } from './role.ts';
+import type { Ack, Frame, HeartbeatResponse, Prepare } from './rpc.ts';
 import type { OpaqueSnapshot } from './side-table.ts';
 import { FixedVoters } from './voters.ts';
 

@@ -29,11 +29,11 @@ import { Master } from './master.ts';
 import { MasterContact } from './master-contact.ts';
 import type { Member, MemberList } from './member-list.ts';
 import type { MasterCallResult, MasterInfo, NodeConfig, NodeEffects, ROLES } from './node-ports.ts';
-import type { Frame, HeartbeatRequest, HeartbeatResponse, LiveMaster, Sender } from './protocol.ts';
 import { notReadyReason, type Staleness } from './readiness.ts';
 import { INCOMPLETE_REASON } from './recovery/completeness.ts';
 import type { LogEvent, Rejection } from './rejection.ts';
 import { Role } from './role.ts';
+import type { Frame, HeartbeatRequest, HeartbeatResponse, LiveMaster, Sender } from './rpc.ts';
 import { type FrameResponse, Secondary } from './secondary.ts';
 
 const STOPPING = 'this node is stopping';

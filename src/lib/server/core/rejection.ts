@@ -4,8 +4,8 @@
  */
 import type { Feature } from '../../protocol/cluster/features.ts';
 import type { DamagedError } from './log/cold-log.ts';
-import type { Frame } from './protocol.ts';
 import type { FullLogCause } from './retention.ts';
+import type { Frame } from './rpc.ts';
 
 /**
  * Why an append, a read or a frame was rejected. A rejected request has changed nothing, unless

@@ -9,9 +9,9 @@ import { type Ballot, compareBallots } from './ballot.ts';
 import { FaultInjector, type FaultRolls, type Faults } from './faults.ts';
 import { Applier } from './log/apply.ts';
 import { Replica } from './log/replica.ts';
-import type { Ack, Frame, HeartbeatRequest, HeartbeatResponse, PrepareReply } from './protocol.ts';
 import { frameEvent, type LogEvent, type Rejection, seqFields } from './rejection.ts';
 import { Role } from './role.ts';
+import type { Ack, Frame, HeartbeatRequest, HeartbeatResponse, PrepareReply } from './rpc.ts';
 
 export type FrameResponse = { readonly kind: 'ack'; readonly ack: Ack } | Rejection;
 

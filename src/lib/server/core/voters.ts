@@ -6,8 +6,8 @@
 
 import type { Replica } from './log/replica.ts';
 import { firstDisk } from './member-list.ts';
-import type { HeartbeatRequest, HeartbeatResponse, Prepare } from './protocol.ts';
 import { mayTakeOver, type PolledMember, type Verdict } from './recovery/completeness.ts';
+import type { HeartbeatRequest, HeartbeatResponse, Prepare } from './rpc.ts';
 
 /** What a node reports about its storage. */
 export interface StorageClaim {

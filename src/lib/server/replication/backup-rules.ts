@@ -16,8 +16,8 @@ import {
 } from '../core/log/epochs.ts';
 import type { Log } from '../core/log/log.ts';
 import type { Replica } from '../core/log/replica.ts';
-import type { Frame } from '../core/protocol.ts';
 import type { Rejection } from '../core/rejection.ts';
+import type { Frame } from '../core/rpc.ts';
 
 /** The last entry of a backup, with the ballot that wrote it. An empty backup has epoch 0. */
 export interface BackupEnd extends Ballot {

@@ -7,7 +7,7 @@ import { ByteBudget } from '../../protocol/encoding/byte-buffer.ts';
 import { LineSplitter } from '../../protocol/encoding/lines.ts';
 import { FRAME_LINE_BYTES_MAX } from '../../protocol/limits.ts';
 import { readChunks } from '../../protocol/outbound/chunks.ts';
-import type { Frame } from '../core/protocol.ts';
+import type { Frame } from '../core/rpc.ts';
 import { readFrame } from '../wire/frame.ts';
 import { type Caller, callPeer, describeFailure } from './peer-rpc.ts';
 

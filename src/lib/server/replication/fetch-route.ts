@@ -9,8 +9,8 @@ import { FRAME_MESSAGE_BYTES_MAX, frameEnd } from '../core/replication/frame-end
 import { FRAME_EPOCHS_MAX } from '../core/replication/outgoing-stream.ts';
 import type { Role } from '../core/role.ts';
 import type { Secondary } from '../core/secondary.ts';
-import { positiveParameter } from '../http/server/query.ts';
-import { type RequestContext, readyForMore } from '../http/server/request-context.ts';
+import { positiveParameter } from '../http/inbound/query.ts';
+import { type RequestContext, readyForMore } from '../http/inbound/request-context.ts';
 import { encodeFrame } from '../wire/frame.ts';
 import { prefetch } from './prefetch.ts';
 

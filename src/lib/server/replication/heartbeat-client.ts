@@ -1,5 +1,5 @@
 /** Sends a heartbeat to a secondary: one short `fetch`, limited in time and response size. */
-import type { HeartbeatRequest, HeartbeatResponse } from '../core/protocol.ts';
+import type { HeartbeatRequest, HeartbeatResponse } from '../core/rpc.ts';
 import { heartbeatHeaders, parseHeartbeat } from '../wire/heartbeat.ts';
 import { discardConnection } from './peer-fetch.ts';
 import { type Caller, describeFailure, requestPeer } from './peer-rpc.ts';

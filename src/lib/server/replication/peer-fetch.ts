@@ -8,8 +8,8 @@
  */
 import dns, { type LookupAddress } from 'node:dns';
 import { isIP } from 'node:net';
+import { NOT_A_BROWSER } from '../http/inbound/csrf.ts';
 import { DnsCache, type NameError } from '../http/outbound/dns-cache.ts';
-import { NOT_A_BROWSER } from '../http/server/csrf.ts';
 
 const IS_BUN = 'bun' in process.versions;
 

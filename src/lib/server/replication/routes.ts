@@ -4,10 +4,10 @@
  */
 import type { Rejection } from '../core/rejection.ts';
 import type { Role } from '../core/role.ts';
+import { sendJson } from '../http/inbound/request-context.ts';
+import { JSON_ONLY, type Route, route } from '../http/inbound/server.ts';
 import { callerUrl } from '../http/node-address.ts';
 import { toHttpProblem } from '../http/rejections.ts';
-import { sendJson } from '../http/server/request-context.ts';
-import { JSON_ONLY, type Route, route } from '../http/server/server.ts';
 import { heartbeatJson, parseHeartbeatRequest } from '../wire/heartbeat.ts';
 import { exportLog } from './fetch-route.ts';
 import { exportRange } from './repair-route.ts';

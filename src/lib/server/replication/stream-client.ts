@@ -6,8 +6,8 @@
 
 import { LineSplitter } from '../../protocol/encoding/lines.ts';
 import { readChunks } from '../../protocol/outbound/chunks.ts';
-import type { Ack } from '../core/protocol.ts';
 import type { StreamFailure } from '../core/replication/cluster.ts';
+import type { Ack } from '../core/rpc.ts';
 import { parseAck } from '../wire/ack.ts';
 import { PEER_RESPONSE_BYTES_MAX, STREAM_END_MS } from './limits.ts';
 import { type Caller, callPeer, describeFailure, PeerRejection } from './peer-rpc.ts';

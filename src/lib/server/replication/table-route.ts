@@ -5,7 +5,7 @@ import { HttpProblem } from '../../protocol/problems.ts';
 import { getTable } from '../consumers/table/replica.ts';
 import type { TableSnapshot } from '../consumers/table/table.ts';
 import type { Role } from '../core/role.ts';
-import { type RequestContext, sendJson } from '../http/server/request-context.ts';
+import { type RequestContext, sendJson } from '../http/inbound/request-context.ts';
 import { decodeTable, encodeTable, PLAIN_JSON } from '../wire/table-bytes.ts';
 import { type Caller, describeFailure, requestPeer } from './peer-rpc.ts';
 

@@ -6,7 +6,7 @@ import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { createSecureContext } from 'node:tls';
-import type { Certificate } from '../http/server/server.ts';
+import type { Certificate } from '../http/inbound/server.ts';
 import type { EnvParser } from './config/env-parser.ts';
 import { readFilePath } from './config/paths.ts';
 import type { Logger } from './logging/logger.ts';

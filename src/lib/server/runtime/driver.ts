@@ -25,18 +25,13 @@ import type { Member, MemberList } from '../core/member-list.ts';
 import { Node } from '../core/node.ts';
 import type { MasterInfo, NodeConfig, NodeEffects } from '../core/node-ports.ts';
 import type { WaitListener } from '../core/placement.ts';
-import type {
-  Frame,
-  HeartbeatRequest,
-  HeartbeatResponse,
-  OutgoingFrame,
-} from '../core/protocol.ts';
 import type { Staleness } from '../core/readiness.ts';
 import { type LogEvent, type Rejection, seqFields } from '../core/rejection.ts';
 import { FRAME_MESSAGE_BYTES_MAX } from '../core/replication/frame-end.ts';
+import type { Frame, HeartbeatRequest, HeartbeatResponse, OutgoingFrame } from '../core/rpc.ts';
 import type { FrameResponse } from '../core/secondary.ts';
 import { TagWatch } from '../core/tags/tag-watch.ts';
-import { sumOfLengths } from '../http/server/request-context.ts';
+import { sumOfLengths } from '../http/inbound/request-context.ts';
 import type { Origin } from '../http/trace.ts';
 import { fetchLog } from '../replication/fetch-client.ts';
 import { sendHeartbeat } from '../replication/heartbeat-client.ts';

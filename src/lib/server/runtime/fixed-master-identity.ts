@@ -1,7 +1,7 @@
 /** The identity that a fixed master sends in its heartbeats; see `core/followed-master.ts`. */
 import { createHash } from 'node:crypto';
 import type { Member } from '../core/member-list.ts';
-import type { FixedMaster } from '../core/protocol.ts';
+import type { FixedMaster } from '../core/rpc.ts';
 
 const LIST_DIGEST_LENGTH = 16;
 const ADDRESS_DIGEST_LENGTH = 8;

@@ -9,8 +9,8 @@
 import { createHmac, randomUUID } from 'node:crypto';
 import type { WriteConcern } from '../../protocol/appends/write-concern-value.ts';
 import type { DifferentSetting } from '../../protocol/cluster/secondary-health.ts';
-import type { HeartbeatResponse, NodeSettings } from '../core/protocol.ts';
 import { KEEP_ALL } from '../core/retention.ts';
+import type { HeartbeatResponse, NodeSettings } from '../core/rpc.ts';
 import type { MasterCore, NodeConfig } from './config/config.ts';
 
 /** In hex digits: enough to find a mistake, and too few to identify a token. */

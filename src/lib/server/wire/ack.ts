@@ -1,5 +1,5 @@
 /** The wire format of an ack: one line in the response of a replication stream. */
-import type { Ack } from '../core/protocol.ts';
+import type { Ack } from '../core/rpc.ts';
 import { isCount, isEpochOrNone, isPeerName, tryParseObject } from './fields.ts';
 
 /** Encodes an ack as a line, including the newline. */

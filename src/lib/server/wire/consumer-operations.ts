@@ -11,7 +11,12 @@ import {
   type PendingQuery,
   type PendingState,
 } from '../consumers/status/pending.ts';
-import { parsePosition, parseQuery, positiveParameter, requireTime } from '../http/server/query.ts';
+import {
+  parsePosition,
+  parseQuery,
+  positiveParameter,
+  requireTime,
+} from '../http/inbound/query.ts';
 import { parseFlag, parseFrom, parseList } from './consumer-requests.ts';
 import { badRequest, describeType, isSeq, requireObject } from './fields.ts';
 import { parseFilter, parseFilterQuery } from './tags.ts';

@@ -14,8 +14,8 @@ import type { TableUpdate } from '../consumers/table/table.ts';
 import { EPOCH_MAX, isEpoch } from '../core/ballot.ts';
 import type { EntryKeys } from '../core/keys/idempotency.ts';
 import { isTime, type PackedMessages, packMessages, type TimeRun } from '../core/log/messages.ts';
-import type { EntryTrace, Frame, OutgoingFrame } from '../core/protocol.ts';
-import { parsePosition } from '../http/server/query.ts';
+import type { EntryTrace, Frame, OutgoingFrame } from '../core/rpc.ts';
+import { parsePosition } from '../http/inbound/query.ts';
 import { parseTrace } from '../http/trace.ts';
 import { parseTableUpdate } from './consumer-table.ts';
 import {

@@ -14,9 +14,9 @@ import type {
   HeartbeatResponse,
   LiveMaster,
   PrepareReply,
-} from '../core/protocol.ts';
+} from '../core/rpc.ts';
+import { parsePosition } from '../http/inbound/query.ts';
 import { parseOrigin } from '../http/node-address.ts';
-import { parsePosition } from '../http/server/query.ts';
 import { isTableVersion } from './consumer-table.ts';
 import {
   badRequest,

@@ -6,8 +6,8 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { type Ballot, isEpoch } from '../core/ballot.ts';
 import { parseMemberList } from '../core/member-list.ts';
-import type { HeartbeatRequest, Sender } from '../core/protocol.ts';
-import { parsePosition } from '../http/server/query.ts';
+import type { HeartbeatRequest, Sender } from '../core/rpc.ts';
+import { parsePosition } from '../http/inbound/query.ts';
 import { badRequest, decodeName, tryParseObject } from './fields.ts';
 
 type MemberPart = Pick<

@@ -9,7 +9,7 @@ import {
   validateTagList,
 } from '../../protocol/tags/validation.ts';
 import { Condition } from '../core/tags/condition.ts';
-import { parsePosition } from '../http/server/query.ts';
+import { parsePosition } from '../http/inbound/query.ts';
 import { ID_DIGESTS, parseEventId } from './event-id.ts';
 import { badRequest, describeType, isCount, isWithin, requireObject } from './fields.ts';
 

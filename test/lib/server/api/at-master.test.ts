@@ -13,8 +13,8 @@ import type { ConfirmEnd } from '../../../../src/lib/server/core/concerns/read-i
 import {
   type RequestContext,
   sendJson,
-} from '../../../../src/lib/server/http/server/request-context.ts';
-import { JSON_ONLY, type Route, route } from '../../../../src/lib/server/http/server/server.ts';
+} from '../../../../src/lib/server/http/inbound/request-context.ts';
+import { JSON_ONLY, type Route, route } from '../../../../src/lib/server/http/inbound/server.ts';
 import { Partition } from '../../../../src/lib/server/replication/partition.ts';
 import { FORWARDED } from '../../../../src/lib/server/wire/forwarded.ts';
 import { fakeNode, json } from '../../../client/support.ts';

@@ -9,7 +9,7 @@ import {
   Paused,
   WORK_MAX,
 } from '../../../../src/lib/server/consumers/search/metered-log.ts';
-import { HELD_MS } from '../../../../src/lib/server/http/server/request-context.ts';
+import { HELD_MS } from '../../../../src/lib/server/http/inbound/request-context.ts';
 import { assertStatus, mustAppend, post, request } from '../../../support/http/client.ts';
 import { ConsumerAt, idsOf } from '../../../support/http/consumers.ts';
 import { startRecovered } from '../../../support/nodes/local.ts';

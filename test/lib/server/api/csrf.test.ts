@@ -1,8 +1,8 @@
 /** CSRF and DNS rebinding protection of a node that requires no token. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { sendJson } from '../../../../src/lib/server/http/server/request-context.ts';
-import { JSON_ONLY, type Route, route } from '../../../../src/lib/server/http/server/server.ts';
+import { sendJson } from '../../../../src/lib/server/http/inbound/request-context.ts';
+import { JSON_ONLY, type Route, route } from '../../../../src/lib/server/http/inbound/server.ts';
 import { send } from '../../../support/http/cross-origin.ts';
 import { serve } from './serve.ts';
 

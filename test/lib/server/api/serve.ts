@@ -5,7 +5,7 @@ import {
   createServer,
   type Route,
   type ServerOptions,
-} from '../../../../src/lib/server/http/server/server.ts';
+} from '../../../../src/lib/server/http/inbound/server.ts';
 import { listen } from '../http/listen.ts';
 
 /**

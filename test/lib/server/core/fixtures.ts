@@ -3,11 +3,7 @@ import { KeyIndex } from '../../../../src/lib/server/core/keys/idempotency.ts';
 import { Log } from '../../../../src/lib/server/core/log/log.ts';
 import { packMessages } from '../../../../src/lib/server/core/log/messages.ts';
 import type { Restored } from '../../../../src/lib/server/core/log/replica.ts';
-import type {
-  Frame,
-  HeartbeatRequest,
-  PrepareReply,
-} from '../../../../src/lib/server/core/protocol.ts';
+import type { Frame, HeartbeatRequest, PrepareReply } from '../../../../src/lib/server/core/rpc.ts';
 
 /** Optional fields of a frame or a prepare. */
 export type FrameOptions = Partial<

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { FEATURES } from '../../../../src/lib/protocol/cluster/features.ts';
-import type { HeartbeatRequest } from '../../../../src/lib/server/core/protocol.ts';
+import type { HeartbeatRequest } from '../../../../src/lib/server/core/rpc.ts';
 import { NodeHarness } from './node-harness.ts';
 
 const POLL = { prepare: null, bootId: null, completeFrom: null, committed: 0 };

@@ -21,16 +21,16 @@ import { packMessages } from '../../../../src/lib/server/core/log/messages.ts';
 import type { Restored } from '../../../../src/lib/server/core/log/replica.ts';
 import { Master } from '../../../../src/lib/server/core/master.ts';
 import type { MasterConfig, MasterEffects } from '../../../../src/lib/server/core/master-ports.ts';
+import type { LogEvent, Rejection } from '../../../../src/lib/server/core/rejection.ts';
+import type { StreamFailure } from '../../../../src/lib/server/core/replication/cluster.ts';
+import { REQUEST_TIMED_OUT } from '../../../../src/lib/server/core/replication/peer-ports.ts';
 import type {
   Ack,
   Frame,
   HeartbeatRequest,
   HeartbeatResponse,
   OutgoingFrame,
-} from '../../../../src/lib/server/core/protocol.ts';
-import type { LogEvent, Rejection } from '../../../../src/lib/server/core/rejection.ts';
-import type { StreamFailure } from '../../../../src/lib/server/core/replication/cluster.ts';
-import { REQUEST_TIMED_OUT } from '../../../../src/lib/server/core/replication/peer-ports.ts';
+} from '../../../../src/lib/server/core/rpc.ts';
 import { Transcript } from './transcript.ts';
 
 export const NEVER = Number.POSITIVE_INFINITY;

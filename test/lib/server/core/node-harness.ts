@@ -18,14 +18,14 @@ import type { ServiceHost } from '../../../../src/lib/server/core/master-service
 import { firstDisk, type MemberList } from '../../../../src/lib/server/core/member-list.ts';
 import { Node } from '../../../../src/lib/server/core/node.ts';
 import type { NodeConfig } from '../../../../src/lib/server/core/node-ports.ts';
+import type { Rejection } from '../../../../src/lib/server/core/rejection.ts';
 import type {
   Frame,
   HeartbeatRequest,
   HeartbeatResponse,
   Prepare,
   Sender,
-} from '../../../../src/lib/server/core/protocol.ts';
-import type { Rejection } from '../../../../src/lib/server/core/rejection.ts';
+} from '../../../../src/lib/server/core/rpc.ts';
 import { frameOf } from './fixtures.ts';
 import { ManualDisk } from './log/manual-disk.ts';
 import { BaseHarness, MASTER } from './master-harness.ts';

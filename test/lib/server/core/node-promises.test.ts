@@ -1,7 +1,7 @@
 /** The state of a member that has promised a candidate's ballot, and when it campaigns itself. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { HeartbeatRequest } from '../../../../src/lib/server/core/protocol.ts';
+import type { HeartbeatRequest } from '../../../../src/lib/server/core/rpc.ts';
 import { NodeHarness } from './node-harness.ts';
 
 const member = (options = {}) => new NodeHarness({ isComplete: false, ...options });

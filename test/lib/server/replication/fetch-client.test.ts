@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
-import type { Frame } from '../../../../src/lib/server/core/protocol.ts';
+import type { Frame } from '../../../../src/lib/server/core/rpc.ts';
 import { fetchLog } from '../../../../src/lib/server/replication/fetch-client.ts';
 import { freePort } from '../../../support/nodes/port.ts';
 import { NEVER_MS } from '../../../support/time.ts';

@@ -4,7 +4,7 @@ import http from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
 import type { StreamFailure } from '../../../../src/lib/server/core/replication/cluster.ts';
-import { isBrowser } from '../../../../src/lib/server/http/server/csrf.ts';
+import { isBrowser } from '../../../../src/lib/server/http/inbound/csrf.ts';
 import { fetchLog } from '../../../../src/lib/server/replication/fetch-client.ts';
 import { sendHeartbeat } from '../../../../src/lib/server/replication/heartbeat-client.ts';
 import {

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
-import type { Certificate } from '../../../../src/lib/server/http/server/server.ts';
+import type { Certificate } from '../../../../src/lib/server/http/inbound/server.ts';
 import {
   readCertificateFiles,
   watchCertificate,

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { HttpProblem } from '../../../../src/lib/protocol/problems.ts';
-import type { Frame } from '../../../../src/lib/server/core/protocol.ts';
+import type { Frame } from '../../../../src/lib/server/core/rpc.ts';
 import {
   type AppendBody,
   parseAppend,

@@ -6,7 +6,7 @@ import { KeyIndex } from '../../../../src/lib/server/core/keys/idempotency.ts';
 import { type EpochStart, WHOLE_LIST } from '../../../../src/lib/server/core/log/epochs.ts';
 import { Log } from '../../../../src/lib/server/core/log/log.ts';
 import { packMessages } from '../../../../src/lib/server/core/log/messages.ts';
-import type { OutgoingFrame } from '../../../../src/lib/server/core/protocol.ts';
+import type { OutgoingFrame } from '../../../../src/lib/server/core/rpc.ts';
 import { parseJson } from '../../../../src/lib/server/wire/fields.ts';
 import { encodeFrame, parseFrame } from '../../../../src/lib/server/wire/frame.ts';
 import { Dice, seeds, textOf } from '../../support.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { PEER_NAME_LENGTH_MAX } from '../../../../src/lib/protocol/limits.ts';
 import { EPOCH_MAX } from '../../../../src/lib/server/core/ballot.ts';
-import type { HeartbeatRequest } from '../../../../src/lib/server/core/protocol.ts';
+import type { HeartbeatRequest } from '../../../../src/lib/server/core/rpc.ts';
 import {
   heartbeatHeaders,
   heartbeatJson,

@@ -1,8 +1,5 @@
 /** The messages, events and outputs of the model checker's members. All are plain data. */
-import type {
-  HeartbeatRequest,
-  HeartbeatResponse,
-} from '../../../../src/lib/server/core/protocol.ts';
+import type { HeartbeatRequest, HeartbeatResponse } from '../../../../src/lib/server/core/rpc.ts';
 import type { FrameResponse } from '../../../../src/lib/server/core/secondary.ts';
 
 /** The members. */

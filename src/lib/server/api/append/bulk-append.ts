@@ -9,7 +9,7 @@ import { unquote } from '../../../protocol/encoding/quoted-string.ts';
 import { HttpProblem } from '../../../protocol/problems.ts';
 import type { PackedMessages } from '../../core/log/messages.ts';
 import { parsePrefer, type WaitPreference } from '../../http/headers.ts';
-import type { RequestContext } from '../../http/server/request-context.ts';
+import type { RequestContext } from '../../http/inbound/request-context.ts';
 import type { Origin } from '../../http/trace.ts';
 import type { BulkBody } from '../../wire/append-body.ts';
 import type { Unless } from '../../wire/tags.ts';

@@ -6,8 +6,8 @@
 import { parseProblemName, resultLine } from '../../../protocol/appends/append-result.ts';
 import { NDJSON } from '../../../protocol/appends/bulk-request.ts';
 import { APPEND_BODY_BYTES_MAX } from '../../../protocol/limits.ts';
-import { type RequestContext, send } from '../../http/server/request-context.ts';
-import { type Route, route } from '../../http/server/server.ts';
+import { type RequestContext, send } from '../../http/inbound/request-context.ts';
+import { type Route, route } from '../../http/inbound/server.ts';
 import { readBulk } from '../../wire/append-body.ts';
 import { readJsonBody } from '../json-body.ts';
 import { PLACED_NOTICE_MS } from '../limits.ts';

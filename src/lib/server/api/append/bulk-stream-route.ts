@@ -5,8 +5,8 @@
 
 import { APPEND_BODY_BYTES_MAX } from '../../../protocol/limits.ts';
 import { HttpProblem } from '../../../protocol/problems.ts';
+import type { RequestContext } from '../../http/inbound/request-context.ts';
 import { HEADER_BYTES_MAX } from '../../http/limits.ts';
-import type { RequestContext } from '../../http/server/request-context.ts';
 import { isRequestId, type Origin, parseTrace } from '../../http/trace.ts';
 import { type BulkBody, type LineHeaders, readBulkLine } from '../../wire/append-body.ts';
 import { DEFERRED_LINES_BYTES_MAX, DEFERRED_LINES_MAX } from '../limits.ts';

@@ -2,8 +2,8 @@
 import { type AppendQueue, type Disposition, QueuedAppend } from '../../core/append-queue.ts';
 import { Placement } from '../../core/placement.ts';
 import { unmetCondition } from '../../http/headers.ts';
+import type { RequestContext } from '../../http/inbound/request-context.ts';
 import { memoryBudget } from '../../http/memory-budget.ts';
-import type { RequestContext } from '../../http/server/request-context.ts';
 import type { Origin } from '../../http/trace.ts';
 import type { ForwardCoalescer } from '../forward/forward-coalescer.ts';
 import type { NodePort } from '../ports.ts';

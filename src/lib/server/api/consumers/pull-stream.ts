@@ -11,8 +11,8 @@ import {
 import { HttpProblem } from '../../../protocol/problems.ts';
 import type { Delivery, DeliveryId } from '../../consumers/delivery/delivery.ts';
 import type { PullReport } from '../../consumers/delivery/pull.ts';
+import type { RequestContext } from '../../http/inbound/request-context.ts';
 import { responseAllowance } from '../../http/memory-budget.ts';
-import type { RequestContext } from '../../http/server/request-context.ts';
 import { readCancel } from '../../wire/append-body.ts';
 import { parsePullLine } from '../../wire/consumer-requests.ts';
 import { parseJson } from '../../wire/fields.ts';

@@ -11,8 +11,8 @@ import {
   type PullWait,
 } from '../../consumers/delivery/pull.ts';
 import { findWait, splitPreferences, type WaitPreference } from '../../http/headers.ts';
+import type { RequestContext } from '../../http/inbound/request-context.ts';
 import { toHttpProblem } from '../../http/rejections.ts';
-import type { RequestContext } from '../../http/server/request-context.ts';
 import { type PollPreferences, parsePollPreferences } from '../../wire/consumer-requests.ts';
 import type { PollWait } from '../forward/at-master.ts';
 import { isForwarded } from '../forward/master-retry.ts';

@@ -3,8 +3,8 @@
  * time out before any finished, and their retries would begin again.
  */
 import type { ServerResponse } from 'node:http';
+import { requireOpen, whenClosed } from '../../http/inbound/closed.ts';
 import { toHttpProblem } from '../../http/rejections.ts';
-import { requireOpen, whenClosed } from '../../http/server/closed.ts';
 import { QUEUED_REQUESTS_MAX } from '../limits.ts';
 
 interface Waiter {

@@ -28,10 +28,10 @@ import { getTable } from '../../consumers/table/replica.ts';
 import type { ConsumerState } from '../../consumers/table/state.ts';
 import type { Rejection } from '../../core/rejection.ts';
 import { parseIdempotencyKey, requireContentType } from '../../http/headers.ts';
+import { decodePathSegment, parsePosition, parseQuery } from '../../http/inbound/query.ts';
+import { type RequestContext, sendJson } from '../../http/inbound/request-context.ts';
+import { JSON_ONLY, type Route, route } from '../../http/inbound/server.ts';
 import { toHttpProblem } from '../../http/rejections.ts';
-import { decodePathSegment, parsePosition, parseQuery } from '../../http/server/query.ts';
-import { type RequestContext, sendJson } from '../../http/server/request-context.ts';
-import { JSON_ONLY, type Route, route } from '../../http/server/server.ts';
 import {
   parseNewFilter,
   parsePendingQuery,

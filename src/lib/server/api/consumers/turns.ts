@@ -5,7 +5,7 @@
 import type { ServerResponse } from 'node:http';
 import { type Metered, MeteredLog, Paused } from '../../consumers/search/metered-log.ts';
 import type { Log } from '../../core/log/log.ts';
-import { requireOpen } from '../../http/server/closed.ts';
+import { requireOpen } from '../../http/inbound/closed.ts';
 import { prefetch } from '../../replication/prefetch.ts';
 import { RequestQueues } from './request-queues.ts';
 

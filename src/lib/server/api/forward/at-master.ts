@@ -5,8 +5,8 @@
 
 import { HttpProblem } from '../../../protocol/problems.ts';
 import { parsePrefer, type WaitPreference } from '../../http/headers.ts';
-import { requireOpen, whenClosed } from '../../http/server/closed.ts';
-import type { RequestContext } from '../../http/server/request-context.ts';
+import { requireOpen, whenClosed } from '../../http/inbound/closed.ts';
+import type { RequestContext } from '../../http/inbound/request-context.ts';
 import { confirmUnlessReplaced, usesElections } from '../leadership-check.ts';
 import type { NodePort } from '../ports.ts';
 import { requireMaster } from '../ports.ts';

@@ -12,7 +12,7 @@ import {
   utf8Length,
 } from '../../../sdk/client/append/bulk-sender.ts';
 import { CancelScope } from '../../../sdk/client/cancel-scope.ts';
-import { onImmediate } from '../../http/server/immediate-queue.ts';
+import { onImmediate } from '../../http/inbound/immediate-queue.ts';
 import type { Origin } from '../../http/trace.ts';
 import { fetchPeer } from '../../replication/peer-fetch.ts';
 import { Coalescer } from '../../wire/coalescer.ts';

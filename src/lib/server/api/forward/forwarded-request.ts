@@ -11,13 +11,13 @@ import {
 import { sendWithToken } from '../../../protocol/outbound/bearer-token.ts';
 import { readChunks } from '../../../protocol/outbound/chunks.ts';
 import { CONDITIONS, type WaitPreference } from '../../http/headers.ts';
-import { toHttpProblem } from '../../http/rejections.ts';
 import {
   HELD_MS,
   type RequestContext,
   readyForMore,
   send,
-} from '../../http/server/request-context.ts';
+} from '../../http/inbound/request-context.ts';
+import { toHttpProblem } from '../../http/rejections.ts';
 import { discardConnection, fetchPeer } from '../../replication/peer-fetch.ts';
 import { readResponseBody } from '../../replication/peer-rpc.ts';
 import type { PollPreferences } from '../../wire/consumer-requests.ts';

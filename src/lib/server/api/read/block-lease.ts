@@ -11,8 +11,8 @@ import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promi
 import type { Chunk } from '../../core/log/chunk.ts';
 import type { BlockInfo } from '../../core/log/cold-log.ts';
 import type { Log } from '../../core/log/log.ts';
+import { isClosed } from '../../http/inbound/closed.ts';
 import { memoryBudget } from '../../http/memory-budget.ts';
-import { isClosed } from '../../http/server/closed.ts';
 import { prefetch } from '../../replication/prefetch.ts';
 import { BLOCK_LEASE_MS, BLOCK_POLL_MS, LARGE_BLOCK_BYTES } from './limits.ts';
 

@@ -6,11 +6,11 @@ import { type ReadConcern, visibleLengthFor } from '../../../protocol/reads/read
 import type { WaitEnd } from '../../core/concerns/write-concern.ts';
 import type { Master } from '../../core/master.ts';
 import { parsePrefer, type WaitPreference } from '../../http/headers.ts';
+import { whenClosed } from '../../http/inbound/closed.ts';
+import { parsePosition, parseQuery } from '../../http/inbound/query.ts';
+import type { HeaderList, RequestContext } from '../../http/inbound/request-context.ts';
 import { isResponseBudgetExhausted } from '../../http/memory-budget.ts';
 import { toHttpProblem } from '../../http/rejections.ts';
-import { whenClosed } from '../../http/server/closed.ts';
-import { parsePosition, parseQuery } from '../../http/server/query.ts';
-import type { HeaderList, RequestContext } from '../../http/server/request-context.ts';
 import { parseWText } from '../../wire/append-body.ts';
 import { writeConcernError } from '../append/receipt.ts';
 import { computeDeadline, type LogView, type NodePort, requireMaster } from '../ports.ts';

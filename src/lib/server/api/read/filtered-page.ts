@@ -7,7 +7,7 @@ import type { ServerResponse } from 'node:http';
 import { HttpProblem } from '../../../protocol/problems.ts';
 import type { TagFilter } from '../../../protocol/tags/tags.ts';
 import type { Log } from '../../core/log/log.ts';
-import type { RequestContext } from '../../http/server/request-context.ts';
+import type { RequestContext } from '../../http/inbound/request-context.ts';
 import type { LogView } from '../ports.ts';
 import { createListFormat, LIST_END, LIST_START, MatchEncoder } from './encoders.ts';
 import { READ_CHUNK_BYTES, SEARCH_ATTEMPTS_MAX } from './limits.ts';

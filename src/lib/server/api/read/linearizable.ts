@@ -9,15 +9,15 @@ import { READ_WAIT_MS } from '../../../protocol/limits.ts';
 import { HttpProblem } from '../../../protocol/problems.ts';
 import type { ConfirmEnd } from '../../core/concerns/read-index.ts';
 import { parsePrefer } from '../../http/headers.ts';
-import { toHttpProblem } from '../../http/rejections.ts';
-import { whenClosed } from '../../http/server/closed.ts';
-import { positiveParameter } from '../../http/server/query.ts';
+import { whenClosed } from '../../http/inbound/closed.ts';
+import { positiveParameter } from '../../http/inbound/query.ts';
 import {
   type HeaderList,
   type RequestContext,
   sendJson,
-} from '../../http/server/request-context.ts';
-import { JSON_ONLY, type Route, route } from '../../http/server/server.ts';
+} from '../../http/inbound/request-context.ts';
+import { JSON_ONLY, type Route, route } from '../../http/inbound/server.ts';
+import { toHttpProblem } from '../../http/rejections.ts';
 import { type NodePort, requireMaster } from '../ports.ts';
 
 /**

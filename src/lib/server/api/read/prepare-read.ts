@@ -2,10 +2,10 @@
 import type { ServerResponse } from 'node:http';
 import type { BlockInfo } from '../../core/log/cold-log.ts';
 import type { Log } from '../../core/log/log.ts';
+import { isClosed } from '../../http/inbound/closed.ts';
+import { onImmediate } from '../../http/inbound/immediate-queue.ts';
+import { awaitEventOrClose } from '../../http/inbound/request-context.ts';
 import { isResponseBudgetExhausted } from '../../http/memory-budget.ts';
-import { isClosed } from '../../http/server/closed.ts';
-import { onImmediate } from '../../http/server/immediate-queue.ts';
-import { awaitEventOrClose } from '../../http/server/request-context.ts';
 import { BlockLease, describeBlock } from './block-lease.ts';
 import { LARGE_BLOCK_BYTES, PREPARE_ATTEMPTS_MAX } from './limits.ts';
 import { yieldToOthers } from './read-queue.ts';

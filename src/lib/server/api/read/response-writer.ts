@@ -9,17 +9,17 @@ import type { ServerResponse } from 'node:http';
 import { BUFFER_FREE_BYTES } from '../../../protocol/encoding/byte-buffer.ts';
 import type { Chunk } from '../../core/log/chunk.ts';
 import type { Log } from '../../core/log/log.ts';
-import { JOINED_BYTES_MAX } from '../../http/limits.ts';
-import { memoryBudget, responseAllowance } from '../../http/memory-budget.ts';
-import { isClosed } from '../../http/server/closed.ts';
+import { isClosed } from '../../http/inbound/closed.ts';
 import {
   endWith,
   type HeaderList,
   sendJson,
   writeAll,
   writeCompleteHead,
-} from '../../http/server/request-context.ts';
-import { Reservation } from '../../http/server/reservation.ts';
+} from '../../http/inbound/request-context.ts';
+import { Reservation } from '../../http/inbound/reservation.ts';
+import { JOINED_BYTES_MAX } from '../../http/limits.ts';
+import { memoryBudget, responseAllowance } from '../../http/memory-budget.ts';
 import { BlockLease } from './block-lease.ts';
 import { COPIED_CHUNK_BYTES } from './limits.ts';
 import { hasReadTime, yieldToOthers } from './read-queue.ts';

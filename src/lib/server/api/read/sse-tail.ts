@@ -15,7 +15,7 @@ import {
   type HeaderList,
   type RequestContext,
   STREAMED,
-} from '../../http/server/request-context.ts';
+} from '../../http/inbound/request-context.ts';
 import { buildEventId, formatPosition, ID_DIGESTS, parseEventId } from '../../wire/event-id.ts';
 import type { LogView, NodePort } from '../ports.ts';
 import { describeBlock } from './block-lease.ts';

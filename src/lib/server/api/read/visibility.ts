@@ -7,9 +7,9 @@ import type { ServerResponse } from 'node:http';
 import { HttpProblem } from '../../../protocol/problems.ts';
 import { type ReadConcern, visibleLengthFor } from '../../../protocol/reads/read-concern.ts';
 import type { ReadEnd } from '../../core/concerns/read-barrier.ts';
+import { whenClosed } from '../../http/inbound/closed.ts';
+import type { HeaderList, RequestContext } from '../../http/inbound/request-context.ts';
 import { toHttpProblem } from '../../http/rejections.ts';
-import { whenClosed } from '../../http/server/closed.ts';
-import type { HeaderList, RequestContext } from '../../http/server/request-context.ts';
 import type { LogView, NodePort } from '../ports.ts';
 import { getReadIndex, type MasterLength } from './linearizable.ts';
 

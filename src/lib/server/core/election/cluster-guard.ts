@@ -6,8 +6,8 @@
  * not.
  */
 import type { Member, MemberList } from '../member-list.ts';
-import type { Sender } from '../protocol.ts';
 import type { LogEvent, Rejection } from '../rejection.ts';
+import type { Sender } from '../rpc.ts';
 import { type Probing, probeMember } from './probing.ts';
 
 /** The number of incarnations to cache. A full cache is cleared, and callers are probed again. */

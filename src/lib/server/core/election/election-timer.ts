@@ -9,7 +9,7 @@
  */
 
 import { type Ballot, isSameBallot } from '../ballot.ts';
-import type { HeartbeatRequest } from '../protocol.ts';
+import type { HeartbeatRequest } from '../rpc.ts';
 
 export interface ElectionConfig {
   /**

@@ -7,8 +7,8 @@
 import { type Ballot, isSameBallot } from '../ballot.ts';
 import type { Master } from '../master.ts';
 import type { MasterInfo } from '../node-ports.ts';
-import type { HeartbeatRequest } from '../protocol.ts';
 import type { LogEvent } from '../rejection.ts';
+import type { HeartbeatRequest } from '../rpc.ts';
 
 /** The new master, or the reason why the transfer failed. */
 export type HandoverEnd = MasterInfo | string;

@@ -5,13 +5,13 @@
  */
 
 import { isVoter, RAN_ALONE_ADVICE } from '../member-list.ts';
-import type { HeartbeatResponse, Prepare } from '../protocol.ts';
 import {
   mayBeElected,
   mayForceTakeOver,
   type PolledMember,
   type Verdict,
 } from '../recovery/completeness.ts';
+import type { HeartbeatResponse, Prepare } from '../rpc.ts';
 import type { StorageClaim, Voters } from '../voters.ts';
 import type { Membership } from './membership.ts';
 

@@ -5,8 +5,8 @@
  */
 
 import type { MasterCallResult } from '../node-ports.ts';
-import type { HeartbeatRequest, HeartbeatResponse } from '../protocol.ts';
 import type { LogEvent } from '../rejection.ts';
+import type { HeartbeatRequest, HeartbeatResponse } from '../rpc.ts';
 import type { KnownMaster } from './election-timer.ts';
 
 /** The longest name that other nodes accept, in characters. */

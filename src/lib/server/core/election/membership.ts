@@ -14,8 +14,8 @@ import {
   type MemberList,
   type MemberStore,
 } from '../member-list.ts';
-import type { HeartbeatRequest, Sender } from '../protocol.ts';
 import type { LogEvent, Rejection } from '../rejection.ts';
+import type { HeartbeatRequest, Sender } from '../rpc.ts';
 import type { ElectionConfig } from './election-timer.ts';
 
 export interface MembersConfig extends ElectionConfig {

@@ -1,6 +1,6 @@
 /** Decisions that depend on which node responds at an address. The caller performs the I/O. */
 import type { Member } from '../member-list.ts';
-import type { HeartbeatResponse } from '../protocol.ts';
+import type { HeartbeatResponse } from '../rpc.ts';
 
 /** The heartbeat response of the node at an address, or the reason for the failure. */
 export type ProbeResponse = HeartbeatResponse | { readonly reason: string };

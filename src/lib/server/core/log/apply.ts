@@ -12,9 +12,9 @@
 
 import { type Ballot, ballotMatches, compareBallots } from '../ballot.ts';
 import type { EntryKeys } from '../keys/idempotency.ts';
-import type { Frame, HeartbeatRequest, Prepare } from '../protocol.ts';
 import { hasCaughtUp } from '../recovery/completeness.ts';
 import type { LogEvent, Rejection } from '../rejection.ts';
+import type { Frame, HeartbeatRequest, Prepare } from '../rpc.ts';
 import { unlessDamaged } from './cold-log.ts';
 import {
   countStarts,

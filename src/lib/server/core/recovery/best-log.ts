@@ -9,7 +9,7 @@
 import { RESTORED_PREFIX } from '../../../protocol/cluster/log-id.ts';
 import { type Ballot, ballotsCompatible, compareBallots } from '../ballot.ts';
 import type { Replica } from '../log/replica.ts';
-import type { HeartbeatResponse, Prepare } from '../protocol.ts';
+import type { HeartbeatResponse, Prepare } from '../rpc.ts';
 
 /** A log that a master could continue. `secondary` is null for the master's own log. */
 export interface OfferedLog {

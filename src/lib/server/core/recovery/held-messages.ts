@@ -8,7 +8,7 @@
  */
 import { isSameBallot } from '../ballot.ts';
 import type { Replica } from '../log/replica.ts';
-import type { HeartbeatResponse } from '../protocol.ts';
+import type { HeartbeatResponse } from '../rpc.ts';
 import { listOfferedLogs, type OfferedLog } from './best-log.ts';
 
 type Responses = ReadonlyMap<number, HeartbeatResponse>;

@@ -17,11 +17,11 @@ import { type Ballot, compareBallots, NO_BALLOT, newerBallot, nextBallot } from 
 import type { Applier } from '../log/apply.ts';
 import type { Replica } from '../log/replica.ts';
 import { describeDifferentLogs } from '../log-mismatch.ts';
-import type { Frame, HeartbeatResponse, Prepare } from '../protocol.ts';
 import type { LogEvent } from '../rejection.ts';
 import type { Peer } from '../replication/peer.ts';
 import { type PeerConfig, REQUEST_TIMED_OUT } from '../replication/peer-ports.ts';
 import { followsLiveMaster } from '../replication/response-validation.ts';
+import type { Frame, HeartbeatResponse, Prepare } from '../rpc.ts';
 import { compareVersions, type OpaqueSnapshot, type TableVersion } from '../side-table.ts';
 import { extractClaim, type StorageClaim, type Voters } from '../voters.ts';
 import {

@@ -7,9 +7,9 @@
 import { lacksFeature } from '../../../protocol/cluster/features.ts';
 import type { Replica } from '../log/replica.ts';
 import type { Member } from '../member-list.ts';
-import type { Ack, HeartbeatResponse, Prepare } from '../protocol.ts';
 import { majorityOf } from '../quorum.ts';
 import type { Rejection } from '../rejection.ts';
+import type { Ack, HeartbeatResponse, Prepare } from '../rpc.ts';
 import { NO_VERSION, type TableSource } from '../side-table.ts';
 import type { Voters } from '../voters.ts';
 import { type Confirmation, NEVER_CONFIRMED } from './heartbeat.ts';

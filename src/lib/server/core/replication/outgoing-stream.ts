@@ -14,7 +14,7 @@ import {
   indexOfEpoch,
   WHOLE_LIST,
 } from '../log/epochs.ts';
-import type { OutgoingFrame, Prepare } from '../protocol.ts';
+import type { OutgoingFrame, Prepare } from '../rpc.ts';
 import type { TableSource } from '../side-table.ts';
 import { frameEnd } from './frame-end.ts';
 import { LINGER, lingerMs } from './linger.ts';

@@ -1,8 +1,8 @@
 /** The configuration, shared context and effects of a `Peer`. */
 
 import type { Replica } from '../log/replica.ts';
-import type { HeartbeatRequest, OutgoingFrame } from '../protocol.ts';
 import type { LogEvent } from '../rejection.ts';
+import type { HeartbeatRequest, OutgoingFrame } from '../rpc.ts';
 import type { TableSource } from '../side-table.ts';
 import type { Voters } from '../voters.ts';
 import type { FailureDetectorConfig } from './failure-detector.ts';

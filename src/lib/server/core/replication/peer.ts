@@ -13,15 +13,9 @@ import { type Feature, lacksFeature } from '../../../protocol/cluster/features.t
 import type { SecondaryHealth, Status } from '../../../protocol/cluster/secondary-health.ts';
 import { type Ballot, isSameBallot } from '../ballot.ts';
 import type { Replica } from '../log/replica.ts';
-import type {
-  Ack,
-  HeartbeatRequest,
-  HeartbeatResponse,
-  OutgoingFrame,
-  Prepare,
-} from '../protocol.ts';
 import { newestReportedBallot } from '../recovery/best-log.ts';
 import { type LogEvent, seqFields } from '../rejection.ts';
+import type { Ack, HeartbeatRequest, HeartbeatResponse, OutgoingFrame, Prepare } from '../rpc.ts';
 import { extractClaim } from '../voters.ts';
 import { FailureDetector } from './failure-detector.ts';
 import { HeartbeatScheduler, NEVER_CONFIRMED } from './heartbeat.ts';

@@ -13,7 +13,7 @@
 
 import type { Ballot } from '../ballot.ts';
 import { compareLists, type MemberList } from '../member-list.ts';
-import type { HeartbeatResponse } from '../protocol.ts';
+import type { HeartbeatResponse } from '../rpc.ts';
 import { NO_VERSION } from '../side-table.ts';
 import type { StorageClaim } from '../voters.ts';
 

@@ -4,8 +4,8 @@
  */
 
 import { compareBallots } from '../ballot.ts';
-import type { Ack, HeartbeatResponse, LiveMaster, Prepare } from '../protocol.ts';
 import { newestReportedBallot } from '../recovery/best-log.ts';
+import type { Ack, HeartbeatResponse, LiveMaster, Prepare } from '../rpc.ts';
 
 /** @param ownLength the length of the master's log */
 export function validateAck(ack: Ack, leadership: Prepare, ownLength: number): string | null {

@@ -4,13 +4,13 @@ import type { AddressInfo } from 'node:net';
 import { setTimeout } from 'node:timers/promises';
 import type { CorsOrigins } from '../../api/cors-origins.ts';
 import { ConsumerReplica } from '../../consumers/table/replica.ts';
-import { isLoopback } from '../../http/loopback.ts';
 import {
   createServer,
   type NodeServer,
   type Route,
   useCertificate,
-} from '../../http/server/server.ts';
+} from '../../http/inbound/server.ts';
+import { isLoopback } from '../../http/loopback.ts';
 import { isSystemError } from '../../storage/disk.ts';
 import { readValidity, watchCertificate } from '../certificate.ts';
 import { EXIT_CONFIG, type NodeConfig } from '../config/config.ts';

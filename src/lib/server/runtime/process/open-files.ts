@@ -4,9 +4,9 @@
  */
 import { readFileSync } from 'node:fs';
 import type { Node } from '../../core/node.ts';
+import { SPARE_CONNECTIONS } from '../../http/inbound/connection-limit.ts';
+import type { ServerOptions } from '../../http/inbound/server.ts';
 import { CONNECTIONS_MAX } from '../../http/limits.ts';
-import { SPARE_CONNECTIONS } from '../../http/server/connection-limit.ts';
-import type { ServerOptions } from '../../http/server/server.ts';
 import type { Logger } from '../logging/logger.ts';
 
 /** The runtime's own descriptors, standard I/O, DNS lookups and the listener: about 22 on Node. */

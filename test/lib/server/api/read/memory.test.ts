@@ -18,14 +18,14 @@ import { listRoute } from '../../../../../src/lib/server/api/read/messages.ts';
 import { ConsumerReplica } from '../../../../../src/lib/server/consumers/table/replica.ts';
 import { packMessages } from '../../../../../src/lib/server/core/log/messages.ts';
 import {
-  memoryBudget,
-  sizeMemoryBudget,
-} from '../../../../../src/lib/server/http/memory-budget.ts';
-import {
   createServer,
   JSON_ONLY,
   route,
-} from '../../../../../src/lib/server/http/server/server.ts';
+} from '../../../../../src/lib/server/http/inbound/server.ts';
+import {
+  memoryBudget,
+  sizeMemoryBudget,
+} from '../../../../../src/lib/server/http/memory-budget.ts';
 import { processHeap } from '../../../../../src/lib/server/runtime/process/memory-limit.ts';
 import type { SealedLog } from '../../../../../src/lib/server/storage/sealed/sealed-log.ts';
 import { newDirectory } from '../../../../support/directory.ts';

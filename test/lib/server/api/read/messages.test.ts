@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { EventEmitter } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { describe, it } from 'node:test';
-import { readyForMore } from '../../../../../src/lib/server/http/server/request-context.ts';
+import { readyForMore } from '../../../../../src/lib/server/http/inbound/request-context.ts';
 import { preparing } from '../../../support.ts';
 import { serveSecondary } from '../../replication/secondary-server.ts';
 

@@ -9,7 +9,7 @@ import type { PullWait } from '../../../../../src/lib/server/consumers/delivery/
 import { Paused } from '../../../../../src/lib/server/consumers/search/metered-log.ts';
 import { explainStop } from '../../../../../src/lib/server/consumers/status/warnings.ts';
 import { DamagedError } from '../../../../../src/lib/server/core/log/cold-log.ts';
-import type { Prepare } from '../../../../../src/lib/server/core/protocol.ts';
+import type { Prepare } from '../../../../../src/lib/server/core/rpc.ts';
 import { consuming, type RequestHarness, type TestPull } from '../request-harness.ts';
 
 const NOTHING = { expired: [], superseded: [], skipped: 0, isStopped: false };

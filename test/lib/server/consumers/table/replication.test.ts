@@ -13,8 +13,8 @@ import type {
   TableSnapshot,
   TableUpdate,
 } from '../../../../../src/lib/server/consumers/table/table.ts';
-import type { HeartbeatResponse } from '../../../../../src/lib/server/core/protocol.ts';
 import { WINDOW_FRAMES_MAX } from '../../../../../src/lib/server/core/replication/outgoing-stream.ts';
+import type { HeartbeatResponse } from '../../../../../src/lib/server/core/rpc.ts';
 import { type FrameResponse, Secondary } from '../../../../../src/lib/server/core/secondary.ts';
 import { ballotOf, frameOf, replyOf, requestOf } from '../../core/fixtures.ts';
 import { type HarnessOptions, MasterHarness, NEVER, ROUND_MS } from '../../core/master-harness.ts';

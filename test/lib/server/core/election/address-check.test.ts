@@ -9,7 +9,7 @@ import type {
   ProbeResponse,
   Probing,
 } from '../../../../../src/lib/server/core/election/probing.ts';
-import type { HeartbeatResponse } from '../../../../../src/lib/server/core/protocol.ts';
+import type { HeartbeatResponse } from '../../../../../src/lib/server/core/rpc.ts';
 import { electionConfig } from '../../../../simulator/world/config.ts';
 import { MEMBERS, NodeHarness } from '../node-harness.ts';
 

@@ -7,8 +7,8 @@ import { describe, it } from 'node:test';
 import { ClusterGuard } from '../../../../../src/lib/server/core/election/cluster-guard.ts';
 import type { ProbeResponse } from '../../../../../src/lib/server/core/election/probing.ts';
 import type { Member, MemberList } from '../../../../../src/lib/server/core/member-list.ts';
-import type { HeartbeatResponse } from '../../../../../src/lib/server/core/protocol.ts';
 import type { LogEvent } from '../../../../../src/lib/server/core/rejection.ts';
+import type { HeartbeatResponse } from '../../../../../src/lib/server/core/rpc.ts';
 
 /**
  * `listOf('a b', 'other')` is a master-written list with a at host `a.other` and b at `b.other`.

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { Applier } from '../../../../../src/lib/server/core/log/apply.ts';
 import { Replica } from '../../../../../src/lib/server/core/log/replica.ts';
-import type { Frame } from '../../../../../src/lib/server/core/protocol.ts';
 import type { LogEvent } from '../../../../../src/lib/server/core/rejection.ts';
+import type { Frame } from '../../../../../src/lib/server/core/rpc.ts';
 import { messagesOf } from '../../../support.ts';
 import { type FrameOptions, frameOf, requestOf } from '../fixtures.ts';
 import { ManualDisk } from './manual-disk.ts';

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { getCoordinator } from '../../../../../src/lib/server/consumers/coordinator.ts';
 import type { TableSnapshot } from '../../../../../src/lib/server/consumers/table/table.ts';
-import type { HeartbeatResponse } from '../../../../../src/lib/server/core/protocol.ts';
+import type { HeartbeatResponse } from '../../../../../src/lib/server/core/rpc.ts';
 import { settingsOf, tableOf } from '../../consumers/consumer-harness.ts';
 import { replyOf } from '../fixtures.ts';
 import { NodeHarness } from '../node-harness.ts';

@@ -9,15 +9,15 @@ import { ListedVoters } from '../../../../../src/lib/server/core/election/listed
 import { Membership } from '../../../../../src/lib/server/core/election/membership.ts';
 import { Applier } from '../../../../../src/lib/server/core/log/apply.ts';
 import { packMessages } from '../../../../../src/lib/server/core/log/messages.ts';
+import { Recovery } from '../../../../../src/lib/server/core/recovery/recovery.ts';
+import type { LogEvent } from '../../../../../src/lib/server/core/rejection.ts';
+import { REQUEST_TIMED_OUT } from '../../../../../src/lib/server/core/replication/peer-ports.ts';
 import type {
   Frame,
   HeartbeatRequest,
   HeartbeatResponse,
   PrepareReply,
-} from '../../../../../src/lib/server/core/protocol.ts';
-import { Recovery } from '../../../../../src/lib/server/core/recovery/recovery.ts';
-import type { LogEvent } from '../../../../../src/lib/server/core/rejection.ts';
-import { REQUEST_TIMED_OUT } from '../../../../../src/lib/server/core/replication/peer-ports.ts';
+} from '../../../../../src/lib/server/core/rpc.ts';
 import { FixedVoters } from '../../../../../src/lib/server/core/voters.ts';
 import { messagesOf } from '../../../support.ts';
 import { frameOf } from '../fixtures.ts';

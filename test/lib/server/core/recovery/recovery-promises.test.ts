@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Frame } from '../../../../../src/lib/server/core/protocol.ts';
+import type { Frame } from '../../../../../src/lib/server/core/rpc.ts';
 import { missing, RecoveryHarness, tooFew } from './recovery-harness.ts';
 
 describe('Recovery: a poll', () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { EPOCH_MAX } from '../../../../../src/lib/server/core/ballot.ts';
 import { BUFFERED_MESSAGES_MAX } from '../../../../../src/lib/server/core/log/hold-back.ts';
-import type { PrepareReply } from '../../../../../src/lib/server/core/protocol.ts';
+import type { PrepareReply } from '../../../../../src/lib/server/core/rpc.ts';
 import { ballotOf } from '../fixtures.ts';
 import { missing, RecoveryHarness } from './recovery-harness.ts';
 

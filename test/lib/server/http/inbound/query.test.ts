@@ -6,9 +6,9 @@ import {
   parseQuery,
   positiveParameter,
   timeParameter,
-} from '../../../../../src/lib/server/http/server/query.ts';
-import { sendJson } from '../../../../../src/lib/server/http/server/request-context.ts';
-import { JSON_ONLY, type Route, route } from '../../../../../src/lib/server/http/server/server.ts';
+} from '../../../../../src/lib/server/http/inbound/query.ts';
+import { sendJson } from '../../../../../src/lib/server/http/inbound/request-context.ts';
+import { JSON_ONLY, type Route, route } from '../../../../../src/lib/server/http/inbound/server.ts';
 import { serve } from '../../api/serve.ts';
 
 describe('the router', () => {

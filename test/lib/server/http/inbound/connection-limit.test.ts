@@ -9,14 +9,14 @@ import { promisify } from 'node:util';
 import {
   REPORT_INTERVAL_MS,
   SPARE_CONNECTIONS,
-} from '../../../../../src/lib/server/http/server/connection-limit.ts';
-import { sendJson } from '../../../../../src/lib/server/http/server/request-context.ts';
+} from '../../../../../src/lib/server/http/inbound/connection-limit.ts';
+import { sendJson } from '../../../../../src/lib/server/http/inbound/request-context.ts';
 import {
   createServer,
   JSON_ONLY,
   type Route,
   route,
-} from '../../../../../src/lib/server/http/server/server.ts';
+} from '../../../../../src/lib/server/http/inbound/server.ts';
 import { Logger } from '../../../../../src/lib/server/runtime/logging/logger.ts';
 import { Authority } from '../../../../support/http/certificates.ts';
 import { openRaw, type RawConnection } from '../../../../support/http/raw.ts';

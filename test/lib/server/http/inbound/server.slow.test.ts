@@ -8,23 +8,23 @@ import type { NodePort } from '../../../../../src/lib/server/api/ports.ts';
 import { listRoute } from '../../../../../src/lib/server/api/read/messages.ts';
 import { Log } from '../../../../../src/lib/server/core/log/log.ts';
 import { packMessages } from '../../../../../src/lib/server/core/log/messages.ts';
+import { readBody } from '../../../../../src/lib/server/http/inbound/body.ts';
+import {
+  type RequestContext,
+  sendJson,
+} from '../../../../../src/lib/server/http/inbound/request-context.ts';
+import {
+  createServer,
+  JSON_ONLY,
+  type Route,
+  route,
+} from '../../../../../src/lib/server/http/inbound/server.ts';
 import {
   BODIES_BYTES_MAX,
   BODY_TIMEOUT_MS,
   CLIENT_STALL_MS,
   DISCARD_MS,
 } from '../../../../../src/lib/server/http/limits.ts';
-import { readBody } from '../../../../../src/lib/server/http/server/body.ts';
-import {
-  type RequestContext,
-  sendJson,
-} from '../../../../../src/lib/server/http/server/request-context.ts';
-import {
-  createServer,
-  JSON_ONLY,
-  type Route,
-  route,
-} from '../../../../../src/lib/server/http/server/server.ts';
 import { FRAME_LINE_STALL_MS } from '../../../../../src/lib/server/replication/limits.ts';
 import { Logger } from '../../../../../src/lib/server/runtime/logging/logger.ts';
 import { openRaw, type RawConnection } from '../../../../support/http/raw.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { EventEmitter } from 'node:events';
 import { describe, it } from 'node:test';
+import { readBody } from '../../../../../src/lib/server/http/inbound/body.ts';
+import type { RequestContext } from '../../../../../src/lib/server/http/inbound/request-context.ts';
 import { BODY_TIMEOUT_MS } from '../../../../../src/lib/server/http/limits.ts';
-import { readBody } from '../../../../../src/lib/server/http/server/body.ts';
-import type { RequestContext } from '../../../../../src/lib/server/http/server/request-context.ts';
 
 describe('readBody', () => {
   /** A context whose request is a plain stream, as on Bun. */
