@@ -6,11 +6,11 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasRetention } from '../sdk/client/admin/health.ts';
+import type { CommandApplier } from './command-applier.ts';
 import { PIECE_LENGTH } from './commands.ts';
 import { type ExpiryOptions, Sweeper } from './expiry.ts';
 import { LogSpace, type SpaceOptions } from './log-space.ts';
 import type { LogTailer } from './log-tailer.ts';
-import type { Replay } from './replay.ts';
 import { takeSnapshot } from './snapshot.ts';
 import { STREAM_BYTES, type StateMachine } from './state-machine.ts';
 import type { Warnings } from './warnings.ts';
@@ -109,8 +109,8 @@ export class Compactor {
   /** Updates the warnings, and whether the log can be compacted. */
   #inspect(): void {
     const { space } = this;
-    const { start, replay, limits } = this.#tailer;
-    replay?.onTrimmed(start);
+    const { start, applier, limits } = this.#tailer;
+    applier?.onTrimmed(start);
     const seq = this.#firstForeign;
     const isIdle = this.#machine.canStartSnapshot(Date.now()) && this.#machine.untrimmedBytes === 0;
     const isFull = isIdle && !space.fitsSnapshot;
@@ -138,7 +138,7 @@ export class Compactor {
   /** The seq of the first message that must not be trimmed; Infinity if there is none. */
   get #firstForeign(): number {
     if (this.#options.dropsForeign) return Number.POSITIVE_INFINITY;
-    return (this.#tailer.replay as Replay).firstForeign;
+    return (this.#tailer.applier as CommandApplier).firstForeign;
   }
 
   get #isRetentionSet(): boolean {

@@ -105,7 +105,7 @@ export class Gateway {
           else warnOfOverdueStreams(machine, warnings);
         },
         onLoaded: (machine) => {
-          log.info('streams-loaded', { streams: machine.streams.size, seq: tailer.replay?.seq });
+          log.info('streams-loaded', { streams: machine.streams.size, seq: tailer.applier?.seq });
           this.#compactor = new Compactor(tailer, machine, warnings, options);
           this.#compactor.run();
         },

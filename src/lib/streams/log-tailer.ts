@@ -6,11 +6,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MasterHealth, ReplicatedLogClient } from '../../client.ts';
 import { onImmediate } from '../server/http/inbound/immediate-queue.ts';
+import { CommandApplier } from './command-applier.ts';
 import { type Command, encode, NO_DATA } from './commands.ts';
 import { type Outcome, RequestError } from './outcome.ts';
 import { CLUSTER_TIMEOUT_MS, PendingCommands } from './pending-commands.ts';
 import { LAG_MS, ReadRoute } from './read-route.ts';
-import { Replay } from './replay.ts';
 import type { StateMachine } from './state-machine.ts';
 
 /** A linearizable read of the log's length, without messages. */
@@ -40,7 +40,7 @@ export interface LoadHooks {
 export class LogTailer {
   readonly client: ReplicatedLogClient;
   /** Null until the first read has identified the log. */
-  replay: Replay | null = null;
+  applier: CommandApplier | null = null;
   /** The highest start of the log that a node has reported. */
   start = 1;
   /** The limits that the master last reported. */
@@ -52,7 +52,7 @@ export class LogTailer {
   #isLoaded = false;
   #isCheckingLag = false;
   readonly #pendingCommands = new PendingCommands(async (id, writes) => {
-    const messages = encode({ id, known: (this.replay as Replay).seq, writes });
+    const messages = encode({ id, known: (this.applier as CommandApplier).seq, writes });
     const { epoch, seq } = await this.client.append(messages, { w: 'majority', key: id });
     this.#observeEpoch(epoch);
     this.#checkLag(seq);
@@ -82,8 +82,11 @@ export class LogTailer {
    */
   async run(hooks: LoadHooks): Promise<never> {
     const { start, length, logId, epoch } = await this.client.read(READ_INDEX);
-    const replay = new Replay(start, this.#pendingCommands.onApplied.bind(this.#pendingCommands));
-    this.replay = replay;
+    const applier = new CommandApplier(
+      start,
+      this.#pendingCommands.onApplied.bind(this.#pendingCommands),
+    );
+    this.applier = applier;
     this.#logId = logId;
     this.start = start;
     this.#epoch = epoch;
@@ -92,10 +95,10 @@ export class LogTailer {
     for (const url of this.client.nodes) this.#poll(url);
     let hasReplayed = false;
     const checkProgress = () => {
-      if (!hasReplayed && replay.seq >= length && replay.machine !== null) {
+      if (!hasReplayed && applier.seq >= length && applier.machine !== null) {
         hasReplayed = true;
-        this.#finishLoading(replay.machine, hooks).catch((error) => this.end(error));
-      } else if (replay.seq === length && replay.machine === null) hooks.onNoSnapshot();
+        this.#finishLoading(applier.machine, hooks).catch((error) => this.end(error));
+      } else if (applier.seq === length && applier.machine === null) hooks.onNoSnapshot();
       this.#checkCatchUp();
     };
     checkProgress();
@@ -103,7 +106,7 @@ export class LogTailer {
     return this.#route.use(async (client, signal) => {
       for await (const entry of client.tail({ after, readConcern: 'majority', signal })) {
         after = entry.id;
-        replay.consume(entry.message, entry.time === undefined ? 0 : Date.parse(entry.time));
+        applier.consume(entry.message, entry.time === undefined ? 0 : Date.parse(entry.time));
         checkProgress();
       }
       throw new Error('the tail has ended');
@@ -209,14 +212,14 @@ export class LogTailer {
       this.end(new Error('the cluster now has a different log'));
     if (!this.#hasApplied(length) || this.isClosed)
       throw new Error('this gateway is still catching up with the log');
-    if (this.replay?.machine) return this.replay.machine;
+    if (this.applier?.machine) return this.applier.machine;
     throw new Error(NO_SNAPSHOT);
   }
 
   /** Whether the replay has reached `seq`, and has either loaded the streams or found no snapshot. */
   #hasApplied(seq: number): boolean {
-    const { replay } = this;
-    return replay !== null && replay.seq >= seq && (this.#isLoaded || replay.machine === null);
+    const { applier } = this;
+    return applier !== null && applier.seq >= seq && (this.#isLoaded || applier.machine === null);
   }
 
   /** Moves the reads after a failover. An unresponsive master would keep them waiting until their timeout. */

@@ -55,7 +55,7 @@ export class Reads {
 
   /** Only valid after `#find`. */
   get #machine(): StateMachine {
-    return this.#tailer.replay?.machine as StateMachine;
+    return this.#tailer.applier?.machine as StateMachine;
   }
 
   async head(context: RequestContext): Promise<void> {

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { seededRandom } from '../../../src/lib/server/runtime/random.ts';
+import { CommandApplier } from '../../../src/lib/streams/command-applier.ts';
 import { type Command, encode, NO_DATA } from '../../../src/lib/streams/commands.ts';
 import { LogSpace } from '../../../src/lib/streams/log-space.ts';
 import type { Outcome } from '../../../src/lib/streams/outcome.ts';
-import { Replay } from '../../../src/lib/streams/replay.ts';
 import { restoreSnapshot, takeSnapshot } from '../../../src/lib/streams/snapshot.ts';
 import type { StateMachine } from '../../../src/lib/streams/state-machine.ts';
 
@@ -17,10 +17,10 @@ const OPTIONS = { limits: [64 * MIB, 512 * MIB], garbageBytes: 16 * MIB } as con
 /** A gateway that compacts when it is due, and fails if the log ever lacks the room for deletes. */
 class CountedLog {
   #outcome: Outcome | null = null;
-  readonly #replay = new Replay(1, (_, outcome) => {
+  readonly #applier = new CommandApplier(1, (_, outcome) => {
     this.#outcome = outcome;
   });
-  readonly machine = this.#replay.machine as StateMachine;
+  readonly machine = this.#applier.machine as StateMachine;
   readonly space = new LogSpace(
     {
       limits: { maxLogBytes: LOG_BYTES_MAX },
@@ -44,20 +44,20 @@ class CountedLog {
   #compact(): void {
     assert(this.space.fitsSnapshot);
     this.#append({ op: 'begin' });
-    const of = this.#replay.seq;
+    const of = this.#applier.seq;
     const parts = [...takeSnapshot(this.machine)];
     assert.equal(restoreSnapshot(parts).size, this.machine.size);
     for (const [index, part] of parts.entries()) this.#append({ op: 'part', of, index }, part);
     this.#append({ op: 'end', of, index: parts.length });
-    this.#replay.onTrimmed(of);
+    this.#applier.onTrimmed(of);
     this.compactions += 1;
     this.space.admitWaiters();
     assert(!this.space.isCompactionDue);
   }
 
   #append(command: Command, data = NO_DATA): Outcome {
-    const encoded = encode({ id: 'id', known: this.#replay.seq, writes: [{ command, data }] });
-    for (const message of [encoded].flat()) this.#replay.consume(message, 1);
+    const encoded = encode({ id: 'id', known: this.#applier.seq, writes: [{ command, data }] });
+    for (const message of [encoded].flat()) this.#applier.consume(message, 1);
     const { metadata, untrimmedBytes } = this.machine;
     assert(metadata.logBytes + untrimmedBytes < LOG_BYTES_MAX - 0.99 * MIB);
     return this.#outcome as Outcome;

@@ -6,9 +6,9 @@ import type { EventDefinitions } from '../definition.ts';
 import { copyEvent, copyState } from './copy-state.ts';
 import { DraftLimit } from './draft-limit.ts';
 import type { EvolveProfile } from './evolve-profile.ts';
-import { type Evolve, Replay } from './replay.ts';
 import { type MemoryBudget, SeenIds } from './seen-ids.ts';
 import type { SharingCheck } from './sharing-check.ts';
+import { type Evolve, StateBuilder } from './state-builder.ts';
 import { Streak } from './streak.ts';
 import type { EntityId, EntityOptions } from './types.ts';
 
@@ -46,8 +46,8 @@ export class Entity {
   readonly #id: EntityId;
   readonly #rules: EntityRules;
   /** Has the state while a read is unfinished. */
-  #replay: Replay | null = null;
-  /** It may be a constant that `evolve` also returns, in a branch that a replay does not notice. */
+  #builder: StateBuilder | null = null;
+  /** It may be a constant that `evolve` also returns, in a branch that the `StateBuilder` does not notice. */
   #initial: unknown;
 
   constructor(key: string, id: EntityId, tags: readonly string[], rules: EntityRules) {
@@ -65,7 +65,7 @@ export class Entity {
   reset(): void {
     this.#initial = requireSynchronous(this.#rules.initial(this.#id), 'initial');
     this.state = copyState(this.#initial);
-    this.#replay = null;
+    this.#builder = null;
     this.seenIds.clear();
     this.version = 0;
     this.seq = this.#rules.from - 1;
@@ -76,9 +76,9 @@ export class Entity {
     const events = entries.map((entry) => this.#isolateEvent(entry));
     const evolve = this.#rules.sharingCheck.wrap(this.#evolve);
     if (events.length === 1) return evolve(state, events[0] as AnyEvent);
-    const replay = new Replay(state, evolve, this.#rules.profile);
-    for (const event of events) replay.apply(event);
-    return replay.finish();
+    const builder = new StateBuilder(state, evolve, this.#rules.profile);
+    for (const event of events) builder.apply(event);
+    return builder.finish();
   }
 
   #isolateEvent({ event, message }: DecodedEntry): AnyEvent {
@@ -103,9 +103,9 @@ export class Entity {
       if (entry.seq <= this.seq || !this.matches(entry.tags)) continue;
       const decoding = this.#rules.decodeStored(entry);
       const isValid = decoding === true || (await decoding);
-      this.#replay ??= new Replay(this.state, this.#evolve, this.#rules.profile);
+      this.#builder ??= new StateBuilder(this.state, this.#evolve, this.#rules.profile);
       try {
-        if (isValid) this.#replay.apply(this.#isolateEvent(entry as DecodedEntry));
+        if (isValid) this.#builder.apply(this.#isolateEvent(entry as DecodedEntry));
       } catch (error) {
         // It may have changed a part of the state.
         this.position = null;
@@ -120,8 +120,8 @@ export class Entity {
 
   /** Call it when `apply` has had all matches up to `seq`. */
   finishRead(seq: number): void {
-    if (this.#replay !== null) this.state = this.#replay.finish();
-    this.#replay = null;
+    if (this.#builder !== null) this.state = this.#builder.finish();
+    this.#builder = null;
     this.seq = seq;
   }
 }

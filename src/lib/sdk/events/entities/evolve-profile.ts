@@ -1,4 +1,4 @@
-/** What the replays of one kind of entity have observed of its `evolve`. It selects the events at which a large state is copied. */
+/** What the state builders of one kind of entity have observed of its `evolve`. It selects the events at which a large state is copied. */
 import type { AnyEvent } from '../codec.ts';
 
 /** A shared object is recognized when it occurs in a second copy. */

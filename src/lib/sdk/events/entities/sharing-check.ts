@@ -6,7 +6,7 @@ import { emitWarning } from '../../client/stall-warning.ts';
 import { formatPath } from '../invalid-event.ts';
 import { hasContents, listContents } from './contents.ts';
 import { findPath } from './copy-state.ts';
-import type { Evolve } from './replay.ts';
+import type { Evolve } from './state-builder.ts';
 
 /** A check visits the whole state, so only the first events of a kind's commands are checked. */
 const EVENTS_CHECKED_MAX = 1000;

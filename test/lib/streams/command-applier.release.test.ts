@@ -7,6 +7,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
+import { CommandApplier } from '../../../src/lib/streams/command-applier.ts';
 import {
   type Command,
   encode,
@@ -16,7 +17,6 @@ import {
   type Write,
 } from '../../../src/lib/streams/commands.ts';
 import type { Outcome } from '../../../src/lib/streams/outcome.ts';
-import { Replay } from '../../../src/lib/streams/replay.ts';
 import { takeSnapshot } from '../../../src/lib/streams/snapshot.ts';
 import type { StateMachine } from '../../../src/lib/streams/state-machine.ts';
 import { Dice, seeds } from '../support.ts';
@@ -40,7 +40,7 @@ class World {
   readonly #dice: Dice;
   readonly #log: { readonly message: string; readonly time: number }[] = [];
   /** The gateway that has seen the whole log. */
-  readonly reference = new Replay(1, this.#applied.bind(this));
+  readonly reference = new CommandApplier(1, this.#applied.bind(this));
   #start = 1;
   #time = 1_800_000_000_000;
   readonly #coalesced: Write[] = [];
@@ -89,7 +89,7 @@ class World {
 
   /** Starts a new gateway at the log's current start, and compares it with the reference. */
   check(): void {
-    const fresh = new Replay(this.#start, () => {});
+    const fresh = new CommandApplier(this.#start, () => {});
     for (const { message, time } of this.#log.slice(this.#start - 1)) fresh.consume(message, time);
     assert.deepEqual(stateOf(fresh.machine as StateMachine), stateOf(this.#machine));
     if (this.#start > 1) this.loads += 1;
@@ -222,9 +222,9 @@ describe('gateways that start anywhere in a trimmed log', () => {
     it(`read the fixture of format streams/${format}`, () => {
       const text = readFileSync(new URL(`format-${format}.ndjson`, import.meta.url), 'utf8');
       const entries = text.split(/\n(?=.)/).map((line) => JSON.parse(line));
-      const replay = new Replay(entries[0].seq, () => {});
-      for (const { message, time } of entries) replay.consume(message, Date.parse(time));
-      const { streams } = stateOf(replay.machine as StateMachine);
+      const applier = new CommandApplier(entries[0].seq, () => {});
+      for (const { message, time } of entries) applier.consume(message, Date.parse(time));
+      const { streams } = stateOf(applier.machine as StateMachine);
       assert.deepEqual(
         streams.map(({ path, state, bytes, producers }) => [path, state, bytes, [...producers]]),
         [
@@ -241,9 +241,9 @@ describe('gateways that start anywhere in a trimmed log', () => {
       'Hello',
       ...malformed.flatMap((body) => [`streams/1 ${body}`, `streams/2 ${body}`]),
     ]) {
-      const replay = new Replay(1, assert.fail as () => void);
-      replay.consume(message, 0);
-      assert.deepEqual([replay.firstForeign, replay.machine?.size], [1, 0]);
+      const applier = new CommandApplier(1, assert.fail as () => void);
+      applier.consume(message, 0);
+      assert.deepEqual([applier.firstForeign, applier.machine?.size], [1, 0]);
     }
   });
 });

@@ -19,17 +19,17 @@ import type { EvolveProfile } from './evolve-profile.ts';
 
 /** In fields and items, at any depth. */
 const SMALL_STATE_SIZE_MAX = 32;
-/** A replay treats any state as small until its copies add up to this size, which covers most histories. */
+/** A builder treats any state as small until its copies add up to this size, which covers most histories. */
 const INITIAL_COPIES_SIZE = 10_000;
 /** A root with more fields is a collection, which is too slow to compare at each event. */
 const ROOT_FIELDS_MAX = 32;
-/** For shared objects that `evolve` has never modified, a replay copies until it has passed both limits. */
+/** For shared objects that `evolve` has never modified, a builder copies until it has passed both limits. */
 const PRECAUTIONS_MAX = 16;
 const PRECAUTION_COPIES_SIZE = 200_000;
 
 export type Evolve = (state: unknown, event: AnyEvent) => unknown;
 
-export class Replay {
+export class StateBuilder {
   readonly #evolve: Evolve;
   readonly #profile: EvolveProfile;
   #state: unknown;

@@ -14,7 +14,7 @@ const ENTRY_BYTES = 64;
 /** Called with each command's outcome, before the next command is applied. */
 type OnOutcome = (logged: LoggedCommand, outcome: Outcome | null) => void;
 
-export class Replay {
+export class CommandApplier {
   /** For a trimmed log, null until a complete snapshot has been read. */
   machine: StateMachine | null;
   /** The seq of the last entry. */
