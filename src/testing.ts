@@ -4,10 +4,10 @@
  */
 /// <reference lib="esnext.disposable" preserve="true" />
 import type { ReplicatedLogClient } from './client.ts';
+import { createTestClient } from './lib/launcher/testing/client.ts';
+import { TestLauncher } from './lib/launcher/testing/launcher.ts';
 import { parseOptions } from './lib/launcher/testing/options.ts';
 import { keepAlive } from './lib/launcher/testing/real-clock.ts';
-import { createTestClient } from './lib/launcher/testing/test-client.ts';
-import { TestLauncher } from './lib/launcher/testing/test-launcher.ts';
 
 export interface StartLogOptions {
   /**

@@ -1,9 +1,11 @@
 /** Bundles a program into one file, which starts several times as fast. */
 
 import { readFileSync } from 'node:fs';
-import { normalize } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
+
+/** Its name was `test-process.ts` up to 0.10.0. */
+const STARTS_TEST_NODES = /launcher.testing.(?:child-node|test-process)\.ts$/;
 
 /**
  * Pins `import.meta.url` to the source file, so that a bundle finds the files next to its sources.
@@ -13,7 +15,7 @@ export const besideSources = {
   setup({ onLoad }) {
     onLoad({ filter: /\.ts$/ }, ({ path }) => {
       // `startLog` then runs the compiled node next to it, which needs no loader.
-      if (path.endsWith(normalize('src/lib/launcher/testing/test-process.ts'))) return undefined;
+      if (STARTS_TEST_NODES.test(path)) return undefined;
       const url = JSON.stringify(pathToFileURL(path).href);
       const contents = readFileSync(path, 'utf8').replaceAll('import.meta.url', url);
       return { contents, loader: 'ts' };

@@ -69,9 +69,9 @@ async function build() {
   await bundleCommonJs('testing', {
     plugins: [EXTERNAL_CLIENT],
     // Only this module uses its URL, to find the entry point of the nodes.
-    define: { 'import.meta.url': 'testProcessUrl' },
+    define: { 'import.meta.url': 'childNodeUrl' },
     banner: {
-      js: `"use strict";const testProcessUrl=require("node:url").pathToFileURL(__dirname+"/lib/launcher/testing/test-process.js").href;`,
+      js: `"use strict";const childNodeUrl=require("node:url").pathToFileURL(__dirname+"/lib/launcher/testing/child-node.js").href;`,
     },
   });
 }

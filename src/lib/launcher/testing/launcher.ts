@@ -7,9 +7,9 @@ import { Launcher, nameNodes } from '../launcher.ts';
 import type { ClusterNode } from '../node.ts';
 import { type ReservedPorts, reservePorts } from '../ports.ts';
 import { withTimeout } from '../wait.ts';
+import { TestProcess } from './child-node.ts';
 import type { ParsedOptions } from './options.ts';
 import { REAL_CLOCK } from './real-clock.ts';
-import { TestProcess } from './test-process.ts';
 
 /**
  * Frequent heartbeats notice a killed node soon, because its connections are refused. The timeouts
