@@ -7,8 +7,8 @@ import { anchorsOf, ROOT, rowsUnder, textOf } from './pages.ts';
 const PAGE = 'docs/internals/reading-path.md';
 /** A function of the example or the product. Captures `name` or `Class.name`, and its path. */
 const FUNCTION_LINK = /\[`([\w.#]+)`\]\(\.\.\/\.\.\/((?:examples\/minimal|src\/lib)\/[^)]+)\)/g;
-/** A function of the product. Captures its name, and its file in `src/lib/`. */
-const SOURCE_LINK = /\[`([\w.#]+)`\]\(\.\.\/\.\.\/src\/lib\/([^)]+)\)/g;
+/** A function of the product. Captures its name, and its file in `src/lib/server/`. */
+const SOURCE_LINK = /\[`([\w.#]+)`\]\(\.\.\/\.\.\/src\/lib\/(?:server\/)?([^)]+)\)/g;
 /** A function in the tutorial's table. Also captures the anchor of its section in the reading path. */
 const TABLE_LINK = /\[`([\w.#]+)` in `([^`]+)`\]\(internals\/reading-path\.md#([^)]+)\)/g;
 const EXCERPT = /^```ts\n([\s\S]*?)^```$/gm;

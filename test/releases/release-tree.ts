@@ -23,18 +23,25 @@ const LINKED = [
   'examples/log.py',
   'node_modules',
 ];
-/** The internals that the tests mock or inspect. They must be those of the current code. */
-const MOCKED = [
-  'src/lib/client/consume/pull-stream.ts',
-  'src/lib/client/line-stream/bulk-stream.ts',
-  'src/lib/client/line-stream/process-alive.ts',
-  'src/lib/client/line-stream/route-health.ts',
-  'src/lib/client/line-stream/stream-opener.ts',
-  'src/lib/events/entities/seen-ids.ts',
-  'src/lib/runtime/metrics/metrics.ts',
-];
+/**
+ * The internals that the tests mock or inspect, which must be those of the current code: the path in the release, and
+ * the current path.
+ */
+const MOCKED: Readonly<Record<string, string>> = {
+  'src/lib/client/consume/pull-stream.ts': 'src/lib/sdk/client/consume/pull-stream.ts',
+  'src/lib/client/line-stream/bulk-stream.ts': 'src/lib/sdk/client/line-stream/bulk-stream.ts',
+  'src/lib/client/line-stream/process-alive.ts': 'src/lib/sdk/client/line-stream/process-alive.ts',
+  'src/lib/client/line-stream/route-health.ts': 'src/lib/sdk/client/line-stream/route-health.ts',
+  'src/lib/client/line-stream/stream-opener.ts': 'src/lib/sdk/client/line-stream/stream-opener.ts',
+  'src/lib/events/entities/seen-ids.ts': 'src/lib/sdk/events/entities/seen-ids.ts',
+  'src/lib/runtime/metrics/metrics.ts': 'src/lib/server/runtime/metrics/metrics.ts',
+};
 /** The document against which the tests validate responses. */
-const OPENAPI = 'src/lib/api/openapi.json';
+const OPENAPI = {
+  released: 'src/lib/api/openapi.json',
+  current: 'src/lib/server/api/openapi.json',
+};
+const CURRENT_NODE = 'test/support/nodes/local-node.ts';
 
 /** Creates the checkout in a folder that is removed after the test, and returns its path. */
 export async function createTree(t: TestContext): Promise<string> {
@@ -43,7 +50,9 @@ export async function createTree(t: TestContext): Promise<string> {
     fs.rmSync(join(tree, path), { force: true });
     fs.symlinkSync(join(ROOT, path), join(tree, path));
   }
-  editFile(join(tree, OPENAPI), (text) => withLaterResponses(text, textOf(OPENAPI)));
+  editFile(join(tree, OPENAPI.released), (text) =>
+    withLaterResponses(text, textOf(OPENAPI.current)),
+  );
   for (const file of releasedPaths(NEWEST, '.ts').filter((path) => path.startsWith('test/')))
     editFile(join(tree, file), (source) => adaptTest(file, source));
   replaceLocalNodes(tree);
@@ -53,12 +62,13 @@ export async function createTree(t: TestContext): Promise<string> {
 
 /** Makes a test or its helper expect the current wording and mock the current client. Tests also ignore added fields. */
 function adaptTest(file: string, source: string): string {
-  const adapted = redirectImports(file, reword(file, source), (path) => MOCKED.includes(path));
-  if (!file.endsWith('.test.ts')) return adapted;
-  return adapted.replace(
-    "'node:assert/strict'",
-    quoteCurrentUrl('test/releases/lenient-assert.ts'),
+  const adapted = redirectImports(
+    file,
+    reword(file, source),
+    (path) => MOCKED[path] && quoteUrl(ROOT, MOCKED[path]),
   );
+  if (!file.endsWith('.test.ts')) return adapted;
+  return adapted.replace("'node:assert/strict'", quoteUrl(ROOT, 'test/releases/lenient-assert.ts'));
 }
 
 /**
@@ -70,8 +80,12 @@ function replaceLocalNodes(tree: string): void {
   const folder = join(tree, dirname(file));
   fs.renameSync(join(tree, file), join(folder, 'released-node.ts'));
   // The nodes must register their ports with the release's validator.
-  const isCurrent = (path: string) => !path.endsWith('/response-validation.ts');
-  fs.writeFileSync(join(folder, 'current-node.ts'), redirectImports(file, textOf(file), isCurrent));
+  const current = redirectImports(CURRENT_NODE, textOf(CURRENT_NODE), (path) =>
+    path.endsWith('/response-validation.ts')
+      ? quoteUrl(tree, 'test/support/http/response-validation.ts')
+      : quoteUrl(ROOT, path),
+  );
+  fs.writeFileSync(join(folder, 'current-node.ts'), current);
   const module = `process.argv[1].includes('/test/processes/') ? './current-node.ts' : './released-node.ts'`;
   fs.writeFileSync(join(tree, file), `export const { LocalNode } = await import(${module});\n`);
 }
@@ -86,20 +100,20 @@ async function useBundledPrograms(tree: string): Promise<void> {
   });
 }
 
-/** Points some relative imports of a file at the current modules. All paths are relative to the root. */
+/** Replaces each relative import of a file for which `redirect` returns a literal. All paths are relative to the root. */
 function redirectImports(
   file: string,
   source: string,
-  isCurrent: (path: string) => boolean,
+  redirect: (path: string) => string | undefined,
 ): string {
-  return source.replaceAll(/(?<=from )'(\.[^']+)'/g, (literal, specifier) => {
-    const path = join(dirname(file), specifier);
-    return isCurrent(path) ? quoteCurrentUrl(path) : literal;
-  });
+  return source.replaceAll(
+    /(?<=from )'(\.[^']+)'/g,
+    (literal, specifier) => redirect(join(dirname(file), specifier)) ?? literal,
+  );
 }
 
-function quoteCurrentUrl(path: string): string {
-  return JSON.stringify(pathToFileURL(join(ROOT, path)));
+function quoteUrl(root: string, path: string): string {
+  return JSON.stringify(pathToFileURL(join(root, path)));
 }
 
 function editFile(path: string, edit: (text: string) => string): void {

@@ -5,11 +5,11 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { transformSync } from 'esbuild';
+import { listCoreSources } from '../support/imports.ts';
 
 const { total, ...files } = JSON.parse(readFileSync('coverage/coverage-summary.json', 'utf8'));
-/** The deterministic rules. */
-const CORE = ['core/', 'consumers/', 'replication/backup-rules.ts'];
-const isCore = (path) => CORE.some((part) => path.includes(join('src/lib', part)));
+const CORE = new Set(listCoreSources().map((path) => resolve(path)));
+const isCore = (path) => CORE.has(resolve(path));
 
 /** Requires a minimum line and branch coverage over these files together. */
 function requireCoverage(what, paths, percentMin) {

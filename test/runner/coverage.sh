@@ -23,7 +23,7 @@ case "${1:-}" in
     for part in --uncounted --simulations --releases --docker --soak; do npm test --silent -- "$part"; done
     ;;
   --core)
-    measure 'src/lib/{core/**,consumers/**,replication/backup-rules.ts}' \
+    measure "{$(node -p "require('./test/support/imports.ts').listCoreSources().join()")}" \
       node --test --test-concurrency="$(node -p 'os.availableParallelism()')" --test-timeout=1200000 \
       --test-reporter=dot --test-reporter-destination=stdout --test-reporter=tap --test-reporter-destination=coverage/core.tap \
       $(node -p "require('./test/runner/selection.ts').selectFiles('--core').join(' ')")

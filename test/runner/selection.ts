@@ -12,6 +12,10 @@ import { join, relative, sep } from 'node:path';
 
 /** The unit tests of the deterministic rules, which must cover them completely. */
 const CORE = [
+  'test/lib/protocol/consumers/',
+  'test/lib/protocol/encoding/',
+  'test/lib/protocol/reads/',
+  'test/lib/protocol/tags/',
   'test/lib/server/consumers/',
   'test/lib/server/core/',
   'test/lib/server/replication/backup-rules.',

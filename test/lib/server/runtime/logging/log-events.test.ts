@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
-const SOURCES = fileURLToPath(new URL('../../../../../src/lib/', import.meta.url));
-/** The folders of node code. The web UI and the client have events of a different kind. */
+const SOURCES = fileURLToPath(new URL('../../../../../src/lib/server/', import.meta.url));
+/** The folders whose events a node logs. */
 const NODE_FOLDERS = ['api', 'core', 'http', 'replication', 'runtime', 'storage'];
 /**
  * Matches `event: 'name'`, or the name passed to a logger method or `frameEvent`, and the fields
@@ -45,7 +45,7 @@ describe('log events', () => {
   });
 
   it('include every event in docs/internals/tracing.md', () => {
-    const text = readFileSync(join(SOURCES, '../../docs/internals/tracing.md'), 'utf8');
+    const text = readFileSync(join(SOURCES, '../../../docs/internals/tracing.md'), 'utf8');
     const rows = text.match(/^\| `[^|]+\| (?:master|secondary) \|/gm) ?? [];
     const explained = rows.flatMap((row) => row.match(/(?<=`)[a-z-]+(?=`)/g) ?? []);
     assert(explained.length > 5);
