@@ -135,7 +135,7 @@ print-bun:
 release-check: node_modules ## run every test file in depth, and the fault, platform and deployment checks (about 2.5 hours); STEPS="storage chaos" selects steps; RESUME=1 omits those that have passed
 	@.ci/release-check
 
-promises: node_modules ## check backward compatibility (about 30 minutes): types, doc examples and data of the releases in test/releases/history.ts, and only the newest one's tests
+promises: node_modules ## check backward compatibility (about 30 minutes): types, doc examples and data of the releases in harness/releases/history.ts, and only the newest one's tests
 	@npm run --silent promises
 
 ##@ Benchmark

@@ -38,7 +38,7 @@ kustomize_home=${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/replicated-log/kustomize
 PATH=$PATH:$kustomize_home/bin
 install_kustomize() {
   local versions
-  versions=$(exec 2>/dev/null; kustomize version; KUBECONFIG=test/deploy/no-cluster.kubeconfig kubectl version --client)
+  versions=$(exec 2>/dev/null; kustomize version; KUBECONFIG=harness/deploy/no-cluster.kubeconfig kubectl version --client)
   if grep -E '^(Kustomize Version: )?v?[5-9]\.' <<<"$versions"; then return; fi
   command -v micromamba &&
     limit 300 micromamba create -y -q -p "$kustomize_home" --override-channels -c conda-forge 'kustomize=5' ||

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { cpus, release, totalmem } from 'node:os';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { stop } from '../test/support/settings.ts';
+import { stop } from '../harness/support/settings.ts';
 import type { Outcome } from './scenarios/scenario.ts';
 import { settings } from './settings.ts';
 

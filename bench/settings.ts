@@ -1,8 +1,8 @@
 /** The settings of a run, from environment variables. */
 import { tmpdir } from 'node:os';
-import { RUNTIME } from '../test/support/runtime.ts';
-import { listServerDirectories } from '../test/support/server-directory.ts';
-import { isOn } from '../test/support/settings.ts';
+import { RUNTIME } from '../harness/support/runtime.ts';
+import { listServerDirectories } from '../harness/support/server-directory.ts';
+import { isOn } from '../harness/support/settings.ts';
 
 const { env } = process;
 

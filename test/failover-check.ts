@@ -7,7 +7,7 @@
  *   WHERE=docker|local  where the cluster runs; default: Docker if an engine is available
  *   RUNTIME="bun"       the runtime for local nodes; default: node with tsx
  */
-import { check, dockerIfAvailable } from './failover/check.ts';
+import { check, dockerIfAvailable } from '../harness/failover/check.ts';
 import { runFailover } from './failover/failover.ts';
 
 const title = 'Three nodes, a, b and c, replicate one log and elect their master';

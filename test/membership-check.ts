@@ -6,7 +6,7 @@
  *   WHERE=docker|local  where the cluster runs; default: local
  *   RUNTIME="bun"       the runtime for local nodes; default: node with tsx
  */
-import { check } from './failover/check.ts';
+import { check } from '../harness/failover/check.ts';
 import { runMembership } from './failover/membership.ts';
 
 await check('Membership changes in a cluster of three nodes, a, b and c', 'local', runMembership);

@@ -3,7 +3,7 @@
  * cluster of three, because only a clustered stream can gain a replica; the other two are idle
  * until then.
  */
-import { freePort } from '../../test/support/nodes/port.ts';
+import { freePort } from '../../harness/support/nodes/port.ts';
 import { NatsConnection } from '../load/nats-connection.ts';
 import { temporaryDirectory } from '../measure/cleanup.ts';
 import { MeasuredProcess, until } from '../measure/processes.ts';

@@ -1,6 +1,6 @@
 /** etcd: three nodes, and a put through the HTTP gateway of the leader. */
 
-import { freePort } from '../../test/support/nodes/port.ts';
+import { freePort } from '../../harness/support/nodes/port.ts';
 import { temporaryDirectory } from '../measure/cleanup.ts';
 import { MeasuredProcess, until } from '../measure/processes.ts';
 import { post } from '../measure/requests.ts';

@@ -5,7 +5,7 @@
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { freePort } from '../../test/support/nodes/port.ts';
+import { freePort } from '../../harness/support/nodes/port.ts';
 import { NatsProtocol } from '../load/nats.ts';
 import { sendOnce } from '../load/send-once.ts';
 import { MeasuredProcess, until } from '../measure/processes.ts';

@@ -1,5 +1,5 @@
 /** Postgres: one server with its default settings, which sync each commit. */
-import { Postgres } from '../../test/support/postgres.ts';
+import { Postgres } from '../../harness/support/postgres.ts';
 import { settings } from '../settings.ts';
 
 /** Starts an empty server, and returns its connection string. It ends with this process. */

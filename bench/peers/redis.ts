@@ -1,5 +1,5 @@
 /** Redis: a primary and its replicas, a stream, and an append as `XADD` with `WAIT`. */
-import { freePort } from '../../test/support/nodes/port.ts';
+import { freePort } from '../../harness/support/nodes/port.ts';
 import { RedisProtocol, redisCommand } from '../load/redis.ts';
 import { sendOnce } from '../load/send-once.ts';
 import { MeasuredProcess, until } from '../measure/processes.ts';

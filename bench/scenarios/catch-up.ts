@@ -1,5 +1,5 @@
 /** Catch-up of an empty secondary on a large log, beside a Redis replica. */
-import { freePort } from '../../test/support/nodes/port.ts';
+import { freePort } from '../../harness/support/nodes/port.ts';
 import { fill, health, startMaster, startSecondary, untilStatus } from '../measure/cluster.ts';
 import { type MeasuredProcess, until } from '../measure/processes.ts';
 import { computeSpread } from '../measure/statistics.ts';

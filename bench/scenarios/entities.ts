@@ -3,7 +3,7 @@
  * describes the method. `ENTITIES_ONLY=1` omits those three, for tuning.
  */
 import { randomUUID } from 'node:crypto';
-import { isOn } from '../../test/support/settings.ts';
+import { isOn } from '../../harness/support/settings.ts';
 import type { SystemName } from '../entities/clients.ts';
 import type { CommandCounts, CommandSlice } from '../entities/commands.ts';
 import { ON_POSTGRES, type System, startSystem } from '../entities/systems.ts';

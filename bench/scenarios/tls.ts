@@ -1,5 +1,5 @@
 /** The cost of TLS: HTTPS for clients and between nodes, compared with plain HTTP. */
-import { Authority } from '../../test/support/http/certificates.ts';
+import { Authority } from '../../harness/support/http/certificates.ts';
 import { type Cluster, listProcesses, newLauncher, startCluster } from '../measure/cluster.ts';
 import { loadTable, variantOf } from '../measure/load-table.ts';
 import { alternate, appending } from '../measure/targets.ts';

@@ -8,9 +8,9 @@ import { ClosedLoop } from '../../bench/load/closed-loop.ts';
 import { Latencies } from '../../bench/load/latencies.ts';
 import { HttpProtocol } from '../../bench/load/protocol.ts';
 import { sendOnce } from '../../bench/load/send-once.ts';
-import { listen } from '../lib/server/http/listen.ts';
-import { Authority } from '../support/http/certificates.ts';
-import { waitFor } from '../support/wait.ts';
+import { listen } from '../../harness/server/http/listen.ts';
+import { Authority } from '../../harness/support/http/certificates.ts';
+import { waitFor } from '../../harness/support/wait.ts';
 
 const newProtocol = () => new HttpProtocol('GET / HTTP/1.1\r\nHost: x\r\n\r\n');
 

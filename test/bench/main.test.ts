@@ -4,8 +4,8 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import test from 'node:test';
 import { listScenarios, RESULT_PAGES } from '../../bench/report/pages.ts';
-import { ROOT, textOf } from '../docs/pages.ts';
-import { commandOf } from '../support/runtime.ts';
+import { ROOT, textOf } from '../../harness/manual/pages.ts';
+import { commandOf } from '../../harness/support/runtime.ts';
 
 function runOnly(names: string) {
   const [command = '', ...args] = commandOf(join(ROOT, 'bench/main.ts'));

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import type { Route } from 'playwright-core';
-import { append, mustAppend } from '../support/http/client.ts';
+import { append, mustAppend } from '../../harness/support/http/client.ts';
 import {
   FAST,
   startCluster,
@@ -9,9 +9,9 @@ import {
   startMaster,
   startRecovered,
   startSecondary,
-} from '../support/nodes/local.ts';
-import { freePort } from '../support/nodes/port.ts';
-import { browserTest, open, skip } from './browser.ts';
+} from '../../harness/support/nodes/local.ts';
+import { freePort } from '../../harness/support/nodes/port.ts';
+import { browserTest, open, skip } from '../../harness/ui/browser/browser.ts';
 
 describe('appends from the web UI', { skip, concurrency: 2 }, () => {
   browserTest('show the nodes they wait for, and do not block other appends', async (t) => {

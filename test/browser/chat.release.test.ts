@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import type { Page } from 'playwright-core';
-import { startGateway } from '../streams/gateway.ts';
-import { CommandRun } from '../support/command.ts';
-import { startCluster } from '../support/nodes/local.ts';
-import { freePort } from '../support/nodes/port.ts';
-import { DEADLINE_MS, waitFor } from '../support/wait.ts';
-import { launch, skip } from './browser.ts';
+import { startGateway } from '../../harness/streams/gateway.ts';
+import { CommandRun } from '../../harness/support/command.ts';
+import { startCluster } from '../../harness/support/nodes/local.ts';
+import { freePort } from '../../harness/support/nodes/port.ts';
+import { DEADLINE_MS, waitFor } from '../../harness/support/wait.ts';
+import { launch, skip } from '../../harness/ui/browser/browser.ts';
 
 const SERVER = fileURLToPath(new URL('../../examples/serve-chat.mjs', import.meta.url));
 

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import { processes } from '../support/nodes/processes.ts';
-import { waitFor } from '../support/wait.ts';
-import { browserTest, open, skip } from './browser.ts';
+import { processes } from '../../harness/support/nodes/processes.ts';
+import { waitFor } from '../../harness/support/wait.ts';
+import { browserTest, open, skip } from '../../harness/ui/browser/browser.ts';
 import { startByPath } from './proxy.ts';
 
 /** The web app's script. It deletes `randomUUID`, which is unavailable without HTTPS. */

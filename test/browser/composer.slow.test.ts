@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { describe } from 'node:test';
 import type { Route } from 'playwright-core';
-import { messages, mustAppend } from '../support/http/client.ts';
-import { startCluster } from '../support/nodes/local.ts';
-import { waitFor } from '../support/wait.ts';
-import { browserTest, MOCKED, open, skip } from './browser.ts';
+import { messages, mustAppend } from '../../harness/support/http/client.ts';
+import { startCluster } from '../../harness/support/nodes/local.ts';
+import { waitFor } from '../../harness/support/wait.ts';
+import { browserTest, MOCKED, open, skip } from '../../harness/ui/browser/browser.ts';
 
 const LONG = 'long '.repeat(5000);
 

@@ -1,11 +1,11 @@
 /** The web UI distinguishes missing workers, slow workers, rate limits and failing messages. */
 import assert from 'node:assert/strict';
 import { describe, type TestContext } from 'node:test';
-import { assertStatus, mustAppend, post, put, request } from '../support/http/client.ts';
-import { startCluster } from '../support/nodes/local.ts';
+import { assertStatus, mustAppend, post, put, request } from '../../harness/support/http/client.ts';
+import { startCluster } from '../../harness/support/nodes/local.ts';
 import { assertAccessible } from './axe.ts';
-import { browserTest, MOCKED, open, skip } from './browser.ts';
-import type { LogPage } from './page.ts';
+import { browserTest, MOCKED, open, skip } from '../../harness/ui/browser/browser.ts';
+import type { LogPage } from '../../harness/ui/browser/page.ts';
 
 /** See `accessibility.release.test.ts`. */
 const OPTIONS = { bypassCSP: true, tolerated: /400|503|\/health' .* blocked by CORS|ERR_FAILED/ };

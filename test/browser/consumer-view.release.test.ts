@@ -1,11 +1,11 @@
 /** The view of one consumer: its URL, figures, pause, reset and dead letters. */
 import assert from 'node:assert/strict';
 import { describe, type TestContext } from 'node:test';
-import { assertStatus, mustAppend, post, put, request } from '../support/http/client.ts';
-import { startCluster } from '../support/nodes/local.ts';
-import { range } from '../support/range.ts';
+import { assertStatus, mustAppend, post, put, request } from '../../harness/support/http/client.ts';
+import { startCluster } from '../../harness/support/nodes/local.ts';
+import { range } from '../../harness/support/range.ts';
 import { assertAccessible } from './axe.ts';
-import { browserTest, MOCKED, open, skip } from './browser.ts';
+import { browserTest, MOCKED, open, skip } from '../../harness/ui/browser/browser.ts';
 import { shopEvents } from './shop.ts';
 
 /** See `accessibility.release.test.ts`. */

@@ -1,11 +1,11 @@
 /** Consumers in the web UI: their figures, their dead letters, and when they are polled. */
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { assertStatus, mustAppend, post, put } from '../support/http/client.ts';
-import { startCluster } from '../support/nodes/local.ts';
-import { waitFor } from '../support/wait.ts';
+import { assertStatus, mustAppend, post, put } from '../../harness/support/http/client.ts';
+import { startCluster } from '../../harness/support/nodes/local.ts';
+import { waitFor } from '../../harness/support/wait.ts';
 import { assertAccessible } from './axe.ts';
-import { browserTest, MOCKED, open, skip } from './browser.ts';
+import { browserTest, MOCKED, open, skip } from '../../harness/ui/browser/browser.ts';
 
 /** See `accessibility.release.test.ts`. On a busy machine the master may also lose its quorum briefly. */
 const OPTIONS = { bypassCSP: true, tolerated: /404|503|\/health' .* blocked by CORS|ERR_FAILED/ };

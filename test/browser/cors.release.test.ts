@@ -1,9 +1,9 @@
 /** Cross-origin requests from one member's web UI to another member. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { type Member, processes } from '../support/nodes/processes.ts';
-import { DEADLINE_MS } from '../support/wait.ts';
-import { launch, skip } from './browser.ts';
+import { type Member, processes } from '../../harness/support/nodes/processes.ts';
+import { DEADLINE_MS } from '../../harness/support/wait.ts';
+import { launch, skip } from '../../harness/ui/browser/browser.ts';
 
 /**
  * Appends, reads twice, sends an invalid request and waits for an event. Resolves with what the

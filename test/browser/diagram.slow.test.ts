@@ -1,12 +1,12 @@
 /** The diagram of the cluster: heartbeats, the quorum and a failover, shown by clicking alone. */
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { append, messages, mustAppend, setFaults } from '../support/http/client.ts';
-import { startCluster, startDegraded, startElected } from '../support/nodes/local.ts';
-import { SHORT_ELECTION_TIMEOUT } from '../support/nodes/timeouts.ts';
-import { NEVER_MS } from '../support/time.ts';
+import { append, messages, mustAppend, setFaults } from '../../harness/support/http/client.ts';
+import { startCluster, startDegraded, startElected } from '../../harness/support/nodes/local.ts';
+import { SHORT_ELECTION_TIMEOUT } from '../../harness/support/nodes/timeouts.ts';
+import { NEVER_MS } from '../../harness/support/time.ts';
 import { assertAccessible } from './axe.ts';
-import { browserTest, open, skip } from './browser.ts';
+import { browserTest, open, skip } from '../../harness/ui/browser/browser.ts';
 
 const WITH_FAULTS = { master: { FAULT_INJECTION: true } };
 /** On a busy machine the web UI may take the master for hung, and probe the secondaries. */

@@ -1,11 +1,11 @@
 /** A native `EventSource` on the log, while its node is killed and restarts empty. */
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { health, mustAppend, put } from '../support/http/client.ts';
-import { startCluster, startSecondary } from '../support/nodes/local.ts';
-import { range } from '../support/range.ts';
-import { waitFor } from '../support/wait.ts';
-import { browserTest, open, skip } from './browser.ts';
+import { health, mustAppend, put } from '../../harness/support/http/client.ts';
+import { startCluster, startSecondary } from '../../harness/support/nodes/local.ts';
+import { range } from '../../harness/support/range.ts';
+import { waitFor } from '../../harness/support/wait.ts';
+import { browserTest, open, skip } from '../../harness/ui/browser/browser.ts';
 
 /** Values of `EventSource.readyState`. A closed source never reconnects. */
 const CONNECTING = 0;

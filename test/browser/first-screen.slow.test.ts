@@ -1,10 +1,10 @@
 /** What the web UI shows without a click: each secondary's status and faults, and a log in memory. */
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { setFaults } from '../support/http/client.ts';
-import { newDiskCluster, startCluster, startMembers } from '../support/nodes/local.ts';
-import { PROCESSES } from '../support/nodes/node-process.ts';
-import { browserTest, open, skip } from './browser.ts';
+import { setFaults } from '../../harness/support/http/client.ts';
+import { newDiskCluster, startCluster, startMembers } from '../../harness/support/nodes/local.ts';
+import { PROCESSES } from '../../harness/support/nodes/node-process.ts';
+import { browserTest, open, skip } from '../../harness/ui/browser/browser.ts';
 
 const NODE_DOWN = { tolerated: /ERR_|Failed to load|CORS/ };
 const PHONE = { width: 360, height: 740 };

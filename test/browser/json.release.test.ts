@@ -1,10 +1,10 @@
 /** JSON messages in the web UI: shown as stored, in a monospace font with syntax colours. */
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { mustAppend } from '../support/http/client.ts';
-import { startCluster } from '../support/nodes/local.ts';
+import { mustAppend } from '../../harness/support/http/client.ts';
+import { startCluster } from '../../harness/support/nodes/local.ts';
 import { assertAccessible } from './axe.ts';
-import { browserTest, open, skip } from './browser.ts';
+import { browserTest, open, skip } from '../../harness/ui/browser/browser.ts';
 
 const STORED = '{"id":1234567890123456789,"2":10.10,"1":"\\u00e9<img src=x>","1":[-0,null,{}]}';
 const INDENTED = `{

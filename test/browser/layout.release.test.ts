@@ -1,11 +1,11 @@
 /** How the table shares its width between messages, tags and nodes. */
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { mustAppend } from '../support/http/client.ts';
-import { startCluster } from '../support/nodes/local.ts';
-import { range } from '../support/range.ts';
-import { waitFor } from '../support/wait.ts';
-import { browserTest, open, skip } from './browser.ts';
+import { mustAppend } from '../../harness/support/http/client.ts';
+import { startCluster } from '../../harness/support/nodes/local.ts';
+import { range } from '../../harness/support/range.ts';
+import { waitFor } from '../../harness/support/wait.ts';
+import { browserTest, open, skip } from '../../harness/ui/browser/browser.ts';
 import { shopEvents } from './shop.ts';
 
 /** The tags of the last row that are neither shortened, covered nor off the screen. */

@@ -4,12 +4,12 @@
  */
 import assert from 'node:assert/strict';
 import { describe, type TestContext } from 'node:test';
-import { health, mustAppend, put, request } from '../support/http/client.ts';
-import { type Member, processes } from '../support/nodes/processes.ts';
-import { NEVER_MS } from '../support/time.ts';
-import { waitFor } from '../support/wait.ts';
-import { browserTest, open, skip } from './browser.ts';
-import type { LogPage } from './page.ts';
+import { health, mustAppend, put, request } from '../../harness/support/http/client.ts';
+import { type Member, processes } from '../../harness/support/nodes/processes.ts';
+import { NEVER_MS } from '../../harness/support/time.ts';
+import { waitFor } from '../../harness/support/wait.ts';
+import { browserTest, open, skip } from '../../harness/ui/browser/browser.ts';
+import type { LogPage } from '../../harness/ui/browser/page.ts';
 
 /** Requests fail while a node is down. */
 const TOLERATED = { tolerated: /ERR_|Failed to load/ };

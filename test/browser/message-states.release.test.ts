@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { describe, type TestContext } from 'node:test';
 import type { Route } from 'playwright-core';
-import { assertStatus, mustAppend, post, put, request } from '../support/http/client.ts';
-import { startCluster } from '../support/nodes/local.ts';
-import { range } from '../support/range.ts';
-import { waitFor } from '../support/wait.ts';
+import { assertStatus, mustAppend, post, put, request } from '../../harness/support/http/client.ts';
+import { startCluster } from '../../harness/support/nodes/local.ts';
+import { range } from '../../harness/support/range.ts';
+import { waitFor } from '../../harness/support/wait.ts';
 import { assertAccessible } from './axe.ts';
-import { browserTest, MOCKED, open, skip } from './browser.ts';
+import { browserTest, MOCKED, open, skip } from '../../harness/ui/browser/browser.ts';
 
 const HOUR_MS = 3_600_000;
 const SECTION = '.message-states';

@@ -7,15 +7,15 @@ import {
   TABLE_OPEN_MAX,
 } from '../../src/lib/protocol/consumers/limits.ts';
 import { explainStop } from '../../src/lib/server/consumers/status/warnings.ts';
-import { missingHistory } from '../releases/history.ts';
-import { assertStatus, mustAppend, post, put, request } from '../support/http/client.ts';
-import { startCluster } from '../support/nodes/local.ts';
-import { PROCESSES } from '../support/nodes/node-process.ts';
-import { OldRelease } from '../support/nodes/old-release.ts';
-import { type Member, processes } from '../support/nodes/processes.ts';
-import { range } from '../support/range.ts';
+import { missingHistory } from '../../harness/releases/history.ts';
+import { assertStatus, mustAppend, post, put, request } from '../../harness/support/http/client.ts';
+import { startCluster } from '../../harness/support/nodes/local.ts';
+import { PROCESSES } from '../../harness/support/nodes/node-process.ts';
+import { OldRelease } from '../../harness/support/nodes/old-release.ts';
+import { type Member, processes } from '../../harness/support/nodes/processes.ts';
+import { range } from '../../harness/support/range.ts';
 import { assertAccessible } from './axe.ts';
-import { browserTest, MOCKED, open, skip } from './browser.ts';
+import { browserTest, MOCKED, open, skip } from '../../harness/ui/browser/browser.ts';
 import { startByPath } from './proxy.ts';
 
 const HOUR_MS = 3_600_000;

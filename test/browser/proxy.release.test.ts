@@ -1,9 +1,9 @@
 /** The web UI behind a reverse proxy that adds a path prefix. */
 import assert from 'node:assert/strict';
 import { describe, type TestContext } from 'node:test';
-import { assertStatus, mustAppend, post, put, request } from '../support/http/client.ts';
-import { type Member, processes } from '../support/nodes/processes.ts';
-import { browserTest, open, skip } from './browser.ts';
+import { assertStatus, mustAppend, post, put, request } from '../../harness/support/http/client.ts';
+import { type Member, processes } from '../../harness/support/nodes/processes.ts';
+import { browserTest, open, skip } from '../../harness/ui/browser/browser.ts';
 import { startByPath } from './proxy.ts';
 
 /** Creates a consumer with a dead letter, and opens its view at a secondary, which is the only reachable node. */

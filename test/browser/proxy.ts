@@ -1,7 +1,7 @@
 /** A reverse proxy that serves each node under a path prefix, as a web app's server would. */
 import type { TestContext } from 'node:test';
-import { startProxy } from '../support/http/http-proxy.ts';
-import { MOCKED } from './browser.ts';
+import { startProxy } from '../../harness/support/http/http-proxy.ts';
+import { MOCKED } from '../../harness/ui/browser/browser.ts';
 
 /** Forwards `/NAME/...` to the node with that name, and serves `page` at `/`. */
 export function startByPath(t: TestContext, nodes: Record<string, { url: string }>, page = '') {

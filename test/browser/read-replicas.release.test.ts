@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, type TestContext } from 'node:test';
 import type { Page } from 'playwright-core';
-import { mustAppend } from '../support/http/client.ts';
-import { type Member, processes } from '../support/nodes/processes.ts';
-import { waitFor } from '../support/wait.ts';
+import { mustAppend } from '../../harness/support/http/client.ts';
+import { type Member, processes } from '../../harness/support/nodes/processes.ts';
+import { waitFor } from '../../harness/support/wait.ts';
 import { assertAccessible } from './axe.ts';
-import { browserTest, open, skip } from './browser.ts';
+import { browserTest, open, skip } from '../../harness/ui/browser/browser.ts';
 
 /** No election, however long the browser stalls the members. */
 const LONG_TIMEOUTS = { ELECTION_TIMEOUT_MS: 30_000 };

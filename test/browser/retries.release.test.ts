@@ -1,11 +1,11 @@
 /** Failed deliveries, the backoff and dropped duplicates in the web UI. */
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { health, mustAppend, setFaults } from '../support/http/client.ts';
-import { startCluster } from '../support/nodes/local.ts';
-import { waitFor } from '../support/wait.ts';
+import { health, mustAppend, setFaults } from '../../harness/support/http/client.ts';
+import { startCluster } from '../../harness/support/nodes/local.ts';
+import { waitFor } from '../../harness/support/wait.ts';
 import { assertAccessible } from './axe.ts';
-import { browserTest, open, skip } from './browser.ts';
+import { browserTest, open, skip } from '../../harness/ui/browser/browser.ts';
 
 const PHONE = { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true };
 

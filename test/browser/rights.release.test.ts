@@ -1,10 +1,10 @@
 /** The append form and the controls of a consumer with a token that lacks a right. */
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { assertStatus, mustAppend, post, put } from '../support/http/client.ts';
-import { startCluster } from '../support/nodes/local.ts';
-import { browserTest, open, skip } from './browser.ts';
-import type { LogPage } from './page.ts';
+import { assertStatus, mustAppend, post, put } from '../../harness/support/http/client.ts';
+import { startCluster } from '../../harness/support/nodes/local.ts';
+import { browserTest, open, skip } from '../../harness/ui/browser/browser.ts';
+import type { LogPage } from '../../harness/ui/browser/page.ts';
 
 const TOKENS = { API_TOKEN: 'may-all', APPEND_TOKEN: 'may-append', READ_TOKEN: 'may-read' };
 const AUTH = { authorization: 'Bearer may-all' };

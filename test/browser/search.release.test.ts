@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import type { Route } from 'playwright-core';
-import { mustAppend } from '../support/http/client.ts';
-import { startCluster } from '../support/nodes/local.ts';
-import { waitFor } from '../support/wait.ts';
-import { browserTest, MOCKED, open, skip } from './browser.ts';
-import type { LogPage } from './page.ts';
+import { mustAppend } from '../../harness/support/http/client.ts';
+import { startCluster } from '../../harness/support/nodes/local.ts';
+import { waitFor } from '../../harness/support/wait.ts';
+import { browserTest, MOCKED, open, skip } from '../../harness/ui/browser/browser.ts';
+import type { LogPage } from '../../harness/ui/browser/page.ts';
 
 const FAILURE = { status: 500, headers: { [MOCKED]: 'true' }, json: { title: 'Disk error' } };
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { type HasUrl, health, messages } from '../support/http/client.ts';
-import { startCluster, startDegraded } from '../support/nodes/local.ts';
-import { waitFor } from '../support/wait.ts';
-import { browserTest, open, skip } from './browser.ts';
+import { type HasUrl, health, messages } from '../../harness/support/http/client.ts';
+import { startCluster, startDegraded } from '../../harness/support/nodes/local.ts';
+import { waitFor } from '../../harness/support/wait.ts';
+import { browserTest, open, skip } from '../../harness/ui/browser/browser.ts';
 
 const TEXTS = ['Msg1', 'Msg2', 'Msg3', 'Msg4'];
 

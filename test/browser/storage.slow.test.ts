@@ -1,12 +1,12 @@
 /** The web UI shows what will stop appends or drop a message, before it does. */
 import assert from 'node:assert/strict';
 import { describe, type TestContext } from 'node:test';
-import { append, assertStatus, mustAppend, post, put } from '../support/http/client.ts';
-import { newDiskCluster, startRecovered } from '../support/nodes/local.ts';
-import { PROCESSES, SMALL_DISK } from '../support/nodes/node-process.ts';
-import { waitFor } from '../support/wait.ts';
+import { append, assertStatus, mustAppend, post, put } from '../../harness/support/http/client.ts';
+import { newDiskCluster, startRecovered } from '../../harness/support/nodes/local.ts';
+import { PROCESSES, SMALL_DISK } from '../../harness/support/nodes/node-process.ts';
+import { waitFor } from '../../harness/support/wait.ts';
 import { assertAccessible } from './axe.ts';
-import { browserTest, open, skip } from './browser.ts';
+import { browserTest, open, skip } from '../../harness/ui/browser/browser.ts';
 
 const PHONE = { bypassCSP: true, viewport: { width: 320, height: 700 } };
 /** Messages that count 100 bytes each. */

@@ -1,11 +1,11 @@
 /** The web UI on a log that streams gateways write. */
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { startGateway } from '../streams/gateway.ts';
-import { messages } from '../support/http/client.ts';
-import { startCluster } from '../support/nodes/local.ts';
-import { browserTest, open, skip } from './browser.ts';
-import type { LogPage } from './page.ts';
+import { startGateway } from '../../harness/streams/gateway.ts';
+import { messages } from '../../harness/support/http/client.ts';
+import { startCluster } from '../../harness/support/nodes/local.ts';
+import { browserTest, open, skip } from '../../harness/ui/browser/browser.ts';
+import type { LogPage } from '../../harness/ui/browser/page.ts';
 
 const WARNING = 'Streams gateways write this log.';
 const WITH_FAULTS = { master: { FAULT_INJECTION: true } };

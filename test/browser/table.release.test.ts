@@ -1,11 +1,11 @@
 /** The message table: following the tail, navigation and search. */
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { health, mustAppend } from '../support/http/client.ts';
-import { startCluster } from '../support/nodes/local.ts';
-import { range } from '../support/range.ts';
-import { waitFor } from '../support/wait.ts';
-import { browserTest, MOCKED, open, skip } from './browser.ts';
+import { health, mustAppend } from '../../harness/support/http/client.ts';
+import { startCluster } from '../../harness/support/nodes/local.ts';
+import { range } from '../../harness/support/range.ts';
+import { waitFor } from '../../harness/support/wait.ts';
+import { browserTest, MOCKED, open, skip } from '../../harness/ui/browser/browser.ts';
 
 /** More messages than a search reads in one request. */
 const LENGTH = 12_000;

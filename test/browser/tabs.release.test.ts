@@ -1,11 +1,11 @@
 /** Many tabs in one browser, which allows only six connections per node. */
 import { describe, type TestContext } from 'node:test';
 import type { Request } from 'playwright-core';
-import { mustAppend } from '../support/http/client.ts';
-import { startCluster, startDegraded, startSecondary } from '../support/nodes/local.ts';
-import { waitFor } from '../support/wait.ts';
-import { browserTest, open, skip } from './browser.ts';
-import type { LogPage } from './page.ts';
+import { mustAppend } from '../../harness/support/http/client.ts';
+import { startCluster, startDegraded, startSecondary } from '../../harness/support/nodes/local.ts';
+import { waitFor } from '../../harness/support/wait.ts';
+import { browserTest, open, skip } from '../../harness/ui/browser/browser.ts';
+import type { LogPage } from '../../harness/ui/browser/page.ts';
 
 /** Opens more tabs than the browser has connections per node. */
 async function openTabs(t: TestContext, node: { url: string }, tolerated = /^$/) {

@@ -1,10 +1,10 @@
 /** Tags in the web UI: on rows, as a filter, in the URL and in the append form. */
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { mustAppend, request } from '../support/http/client.ts';
-import { startCluster } from '../support/nodes/local.ts';
-import { range } from '../support/range.ts';
-import { browserTest, open, skip } from './browser.ts';
+import { mustAppend, request } from '../../harness/support/http/client.ts';
+import { startCluster } from '../../harness/support/nodes/local.ts';
+import { range } from '../../harness/support/range.ts';
+import { browserTest, open, skip } from '../../harness/ui/browser/browser.ts';
 
 describe('tags in the web UI', { skip }, () => {
   browserTest('filter the table live, are kept in the URL, and can be appended', async (t) => {

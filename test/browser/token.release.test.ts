@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { describe, type TestContext } from 'node:test';
-import { health, mustAppend } from '../support/http/client.ts';
-import { FAST, processes } from '../support/nodes/processes.ts';
-import { waitFor } from '../support/wait.ts';
-import { browserTest, MOCKED, open, skip } from './browser.ts';
-import type { LogPage } from './page.ts';
+import { health, mustAppend } from '../../harness/support/http/client.ts';
+import { FAST, processes } from '../../harness/support/nodes/processes.ts';
+import { waitFor } from '../../harness/support/wait.ts';
+import { browserTest, MOCKED, open, skip } from '../../harness/ui/browser/browser.ts';
+import type { LogPage } from '../../harness/ui/browser/page.ts';
 
 const TOKENS = { API_TOKEN: 'all-rights', APPEND_TOKEN: 'may-append', READ_TOKEN: 'may-read' };
 const AUTH = { authorization: `Bearer ${TOKENS.API_TOKEN}` };

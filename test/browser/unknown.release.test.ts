@@ -1,9 +1,9 @@
 /** The web UI shows a value that it does not know as unknown, never as zero or empty. */
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { mustAppend } from '../support/http/client.ts';
-import { FAST, processes } from '../support/nodes/processes.ts';
-import { browserTest, open, skip } from './browser.ts';
+import { mustAppend } from '../../harness/support/http/client.ts';
+import { FAST, processes } from '../../harness/support/nodes/processes.ts';
+import { browserTest, open, skip } from '../../harness/ui/browser/browser.ts';
 
 const NODE_DOWN = { tolerated: /ERR_|Failed to load|CORS/ };
 

@@ -5,7 +5,7 @@ import { buildSync } from 'esbuild';
 import * as client from '../../src/client.ts';
 import * as events from '../../src/events.ts';
 import * as testing from '../../src/testing.ts';
-import { ROOT } from '../docs/pages.ts';
+import { ROOT } from '../../harness/manual/pages.ts';
 
 const OWN = { ...client, ...events, ...testing };
 const [BUNDLE] = buildSync({

@@ -1,18 +1,18 @@
 /** The client against real nodes that crash, restart, lag and lose acks. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { FaultyProxy } from '../chaos/clusters/proxy.ts';
-import { setFaults } from '../support/http/client.ts';
+import { FaultyProxy } from '../../harness/chaos/clusters/proxy.ts';
+import { setFaults } from '../../harness/support/http/client.ts';
 import {
   FAST,
   startCluster,
   startMaster,
   startRecovered,
   startSecondary,
-} from '../support/nodes/local.ts';
-import { range } from '../support/range.ts';
-import { waitFor } from '../support/wait.ts';
-import { clientOf, collected, RecordedTail, seqsOf, validateResponses } from './support.ts';
+} from '../../harness/support/nodes/local.ts';
+import { range } from '../../harness/support/range.ts';
+import { waitFor } from '../../harness/support/wait.ts';
+import { clientOf, collected, RecordedTail, seqsOf, validateResponses } from '../../harness/sdk/client/support.ts';
 
 validateResponses();
 

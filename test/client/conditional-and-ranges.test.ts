@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { ProblemError } from '../../src/client.ts';
-import { request } from '../support/http/client.ts';
-import { NEVER_MS } from '../support/time.ts';
-import { waitFor } from '../support/wait.ts';
-import { startNodes } from './layouts.ts';
-import { clientOf, collected, fakeNode, rejectWith, seqsOf, validateResponses } from './support.ts';
+import { request } from '../../harness/support/http/client.ts';
+import { NEVER_MS } from '../../harness/support/time.ts';
+import { waitFor } from '../../harness/support/wait.ts';
+import { startNodes } from '../../harness/sdk/client/layouts.ts';
+import { clientOf, collected, fakeNode, rejectWith, seqsOf, validateResponses } from '../../harness/sdk/client/support.ts';
 
 validateResponses();
 

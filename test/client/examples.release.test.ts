@@ -8,8 +8,8 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { CommandRun } from '../support/command.ts';
-import { messages } from '../support/http/client.ts';
+import { CommandRun } from '../../harness/support/command.ts';
+import { messages } from '../../harness/support/http/client.ts';
 import {
   type Cluster,
   FAST,
@@ -17,10 +17,10 @@ import {
   startCluster,
   startMaster,
   startRecovered,
-} from '../support/nodes/local.ts';
-import { freePort } from '../support/nodes/port.ts';
-import { commandOf } from '../support/runtime.ts';
-import { waitFor } from '../support/wait.ts';
+} from '../../harness/support/nodes/local.ts';
+import { freePort } from '../../harness/support/nodes/port.ts';
+import { commandOf } from '../../harness/support/runtime.ts';
+import { waitFor } from '../../harness/support/wait.ts';
 
 const EXAMPLES = fileURLToPath(new URL('../../examples', import.meta.url));
 

@@ -1,6 +1,6 @@
 /** Repeats the tests of reads, decisions and schedules with a lagging secondary first in `nodes`. */
-import { isInDepth } from '../support/depth.ts';
-import { useLaggingSecondary } from './layouts.ts';
+import { isInDepth } from '../../harness/support/depth.ts';
+import { useLaggingSecondary } from '../../harness/sdk/client/layouts.ts';
 
 useLaggingSecondary();
 

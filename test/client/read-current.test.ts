@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ReplicatedLogClient } from '../../src/client.ts';
-import { startRecovered } from '../support/nodes/local.ts';
+import { startRecovered } from '../../harness/support/nodes/local.ts';
 
 test('readCurrent', async (t) => {
   const log = new ReplicatedLogClient({ nodes: [(await startRecovered(t, [])).url] });

@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { NoAnswerError, ProblemError, ReplicatedLogClient } from '../../src/client.ts';
-import { freePort } from '../support/nodes/port.ts';
-import { waitFor } from '../support/wait.ts';
+import { freePort } from '../../harness/support/nodes/port.ts';
+import { waitFor } from '../../harness/support/wait.ts';
 import {
   accept,
   clientOf,
@@ -18,7 +18,7 @@ import {
   RECEIPT,
   rejectWith,
   SHORT_TIMEOUT,
-} from './support.ts';
+} from '../../harness/sdk/client/support.ts';
 
 const failures: Record<string, Handler> = {
   'a 503': rejectWith(503, 'recovering'),

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { ReplicatedLogClient } from '../../src/client.ts';
-import { startRecovered } from '../support/nodes/local.ts';
-import { clientOf, collected, fakeNode, inTurn, json, rejectWith, seqsOf } from './support.ts';
+import { startRecovered } from '../../harness/support/nodes/local.ts';
+import { clientOf, collected, fakeNode, inTurn, json, rejectWith, seqsOf } from '../../harness/sdk/client/support.ts';
 
 const FUTURE = Date.UTC(2200, 0);
 

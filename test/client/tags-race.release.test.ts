@@ -4,11 +4,11 @@ import { describe, it } from 'node:test';
 import { ConflictError, type ReplicatedLogClient } from '../../src/client.ts';
 import { splitIntoGroups } from '../../src/lib/sdk/client/append/bulk-builder.ts';
 import type { PendingAppend } from '../../src/lib/sdk/client/append/pending-append.ts';
-import { missingHistory } from '../releases/history.ts';
-import { OldRelease } from '../support/nodes/old-release.ts';
-import { processes } from '../support/nodes/processes.ts';
-import { range } from '../support/range.ts';
-import { clientOf, collected, RecordedTail } from './support.ts';
+import { missingHistory } from '../../harness/releases/history.ts';
+import { OldRelease } from '../../harness/support/nodes/old-release.ts';
+import { processes } from '../../harness/support/nodes/processes.ts';
+import { range } from '../../harness/support/range.ts';
+import { clientOf, collected, RecordedTail } from '../../harness/sdk/client/support.ts';
 
 /** Claims a name. Returns the seq of the message that has it, and whether that is this client's. */
 async function claim(client: ReplicatedLogClient, name: string, message: string) {

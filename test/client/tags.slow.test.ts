@@ -13,12 +13,12 @@ import {
   type Receipt,
   type Retry,
 } from '../../src/client.ts';
-import { serve } from '../lib/server/replication/serve.ts';
-import { startProxy } from '../support/http/http-proxy.ts';
-import { startCluster, startMaster } from '../support/nodes/local.ts';
-import { range } from '../support/range.ts';
-import { waitFor } from '../support/wait.ts';
-import { startNodes } from './layouts.ts';
+import { serve } from '../../harness/server/replication/serve.ts';
+import { startProxy } from '../../harness/support/http/http-proxy.ts';
+import { startCluster, startMaster } from '../../harness/support/nodes/local.ts';
+import { range } from '../../harness/support/range.ts';
+import { waitFor } from '../../harness/support/wait.ts';
+import { startNodes } from '../../harness/sdk/client/layouts.ts';
 import {
   accept,
   clientOf,
@@ -33,7 +33,7 @@ import {
   rejectWith,
   seqsOf,
   validateResponses,
-} from './support.ts';
+} from '../../harness/sdk/client/support.ts';
 
 const plainFetch = globalThis.fetch;
 validateResponses();

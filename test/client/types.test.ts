@@ -12,7 +12,7 @@ import {
   type ReadOptions,
   type ReplicatedLogClient,
 } from '../../src/client.ts';
-import { fakeNode, json } from './support.ts';
+import { fakeNode, json } from '../../harness/sdk/client/support.ts';
 
 const COLOURS: Record<Health['role'], string> = {
   master: 'green',

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { ReplicatedLogClient } from '../../src/client.ts';
-import { fakeNode, rejectWith } from './support.ts';
+import { fakeNode, rejectWith } from '../../harness/sdk/client/support.ts';
 
 type Call = (client: ReplicatedLogClient, options: object) => Promise<unknown>;
 

@@ -5,8 +5,8 @@
 import { describe, it } from 'node:test';
 import { parse } from 'yaml';
 import { SETTINGS } from '../../src/lib/server/runtime/config/settings.ts';
-import { textOf } from '../docs/pages.ts';
-import { missingHistory, RELEASES, releasedPaths, releasedText } from '../releases/history.ts';
+import { textOf } from '../../harness/manual/pages.ts';
+import { missingHistory, RELEASES, releasedPaths, releasedText } from '../../harness/releases/history.ts';
 import { configErrorsOf } from './config-errors.ts';
 import { assertCompatible, type Broken } from './guard.ts';
 

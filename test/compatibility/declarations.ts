@@ -4,7 +4,7 @@
  * type, and handling every member of a string union.
  */
 import { writeFileSync } from 'node:fs';
-import { ROOT } from '../docs/pages.ts';
+import { ROOT } from '../../harness/manual/pages.ts';
 
 /** TypeScript 5, because later versions have no compiler API. */
 const COMPILER_API = `${ROOT}tools/client-generator/node_modules/typescript/lib/typescript.js`;

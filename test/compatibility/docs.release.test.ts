@@ -3,9 +3,9 @@
  * With `ALL_RELEASES=1`, those of all releases run.
  */
 import { describe, it, type TestContext } from 'node:test';
-import { examplesOf } from '../docs/examples.ts';
-import { isRunnable, runPage } from '../docs/page-runner.ts';
-import { PAGES, textOf } from '../docs/pages.ts';
+import { examplesOf } from '../../harness/manual/examples.ts';
+import { isRunnable, runPage } from '../../harness/manual/page-runner.ts';
+import { PAGES, textOf } from '../../harness/manual/pages.ts';
 import {
   isAllReleases,
   missingHistory,
@@ -14,8 +14,8 @@ import {
   type Release,
   releasedPaths,
   releasedText,
-} from '../releases/history.ts';
-import type { Check } from './differences.ts';
+} from '../../harness/releases/history.ts';
+import type { Check } from '../../harness/releases/differences.ts';
 import { assertCompatible, reportFlaky } from './guard.ts';
 
 /** Fields that programs cannot rely on: ids, which differ in each run, and free text. */

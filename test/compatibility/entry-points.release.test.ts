@@ -6,8 +6,8 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { ROOT, textOf } from '../docs/pages.ts';
-import { missingHistory, RELEASES, releasedText } from '../releases/history.ts';
+import { ROOT, textOf } from '../../harness/manual/pages.ts';
+import { missingHistory, RELEASES, releasedText } from '../../harness/releases/history.ts';
 import { assertCompatible, type Broken } from './guard.ts';
 
 /** The targets of a Makefile, each with the variables that its help text lists. */

@@ -13,16 +13,16 @@ import { buffer, text } from 'node:stream/consumers';
 import { before, describe, it, type TestContext } from 'node:test';
 import { build } from 'esbuild';
 import type { Receipt } from '../../src/client.ts';
-import { ROOT } from '../docs/pages.ts';
-import { openNode } from '../platforms/platforms.ts';
-import { releasedFolder } from '../releases/history.ts';
-import { type HasUrl, messages, request } from '../support/http/client.ts';
-import { startProxy } from '../support/http/http-proxy.ts';
-import { startRecovered } from '../support/nodes/local.ts';
-import { OldRelease } from '../support/nodes/old-release.ts';
-import { DEADLINE_MS } from '../support/wait.ts';
+import { ROOT } from '../../harness/manual/pages.ts';
+import { openNode } from '../../harness/platforms/platforms.ts';
+import { releasedFolder } from '../../harness/releases/history.ts';
+import { type HasUrl, messages, request } from '../../harness/support/http/client.ts';
+import { startProxy } from '../../harness/support/http/http-proxy.ts';
+import { startRecovered } from '../../harness/support/nodes/local.ts';
+import { OldRelease } from '../../harness/support/nodes/old-release.ts';
+import { DEADLINE_MS } from '../../harness/support/wait.ts';
 
-const { options } = await import(new URL('../support/bundle.mjs', import.meta.url).href);
+const { options } = await import(new URL('../../harness/support/bundle.mjs', import.meta.url).href);
 
 const { RELEASE } = process.env;
 const PROGRAM = join(ROOT, 'test/compatibility/environments/program.mjs');

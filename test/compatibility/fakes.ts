@@ -1,7 +1,7 @@
 /** Generates a fake with inferred parameters for each function and method that a version exports. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { textOf } from '../docs/pages.ts';
+import { textOf } from '../../harness/manual/pages.ts';
 import { type CompilerObject, ts } from './declarations.ts';
 
 /** The names of the package's modules in `src/`, such as `client`. */

@@ -1,7 +1,7 @@
 /** Public behaviour of older releases that the newest release's own tests do not check. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { clientOf } from '../client/support.ts';
+import { clientOf } from '../../harness/sdk/client/support.ts';
 import {
   append,
   assertStatus,
@@ -11,8 +11,8 @@ import {
   post,
   request,
   untilHealth,
-} from '../support/http/client.ts';
-import { openRaw, rawAppend } from '../support/http/raw.ts';
+} from '../../harness/support/http/client.ts';
+import { openRaw, rawAppend } from '../../harness/support/http/raw.ts';
 import {
   FAST,
   type Member,
@@ -21,10 +21,10 @@ import {
   startMembers,
   startRecovered,
   startSecondary,
-} from '../support/nodes/local.ts';
-import { freePort } from '../support/nodes/port.ts';
-import { processes } from '../support/nodes/processes.ts';
-import { waitFor } from '../support/wait.ts';
+} from '../../harness/support/nodes/local.ts';
+import { freePort } from '../../harness/support/nodes/port.ts';
+import { processes } from '../../harness/support/nodes/processes.ts';
+import { waitFor } from '../../harness/support/wait.ts';
 
 it('a second signal ends a graceful shutdown with exit code 1', async (t) => {
   const { master } = await processes.startDegraded(t);

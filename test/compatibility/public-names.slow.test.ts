@@ -12,11 +12,11 @@ import * as client from '../../src/client.ts';
 import * as events from '../../src/events.ts';
 import * as postgres from '../../src/postgres.ts';
 import * as testing from '../../src/testing.ts';
-import { PYTHON, skip } from '../client/python/support.ts';
-import { ROOT, textOf } from '../docs/pages.ts';
-import { missingHistory, RELEASES, releasedPaths, releasedText } from '../releases/history.ts';
-import { importLibraries, type Libraries } from '../releases/libraries.ts';
-import { newDirectory } from '../support/directory.ts';
+import { PYTHON, skip } from '../../harness/python/support.ts';
+import { ROOT, textOf } from '../../harness/manual/pages.ts';
+import { missingHistory, RELEASES, releasedPaths, releasedText } from '../../harness/releases/history.ts';
+import { importLibraries, type Libraries } from '../../harness/releases/libraries.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
 import { assertCompatible, type Broken } from './guard.ts';
 
 const MODULE = 'examples/log.py';

@@ -4,11 +4,11 @@
  * leadership.
  */
 import type { TestContext } from 'node:test';
-import { append, health, request } from '../support/http/client.ts';
-import { type LogLine, type NodeProcess, PROCESSES } from '../support/nodes/node-process.ts';
-import type { OldRelease } from '../support/nodes/old-release.ts';
-import { isClusterHealthy, type Member, processes } from '../support/nodes/processes.ts';
-import { waitFor } from '../support/wait.ts';
+import { append, health, request } from '../../harness/support/http/client.ts';
+import { type LogLine, type NodeProcess, PROCESSES } from '../../harness/support/nodes/node-process.ts';
+import type { OldRelease } from '../../harness/support/nodes/old-release.ts';
+import { isClusterHealthy, type Member, processes } from '../../harness/support/nodes/processes.ts';
+import { waitFor } from '../../harness/support/wait.ts';
 
 /** The logs and metrics of the nodes. */
 export interface Telemetry {

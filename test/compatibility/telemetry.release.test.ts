@@ -4,10 +4,10 @@
  */
 import { readdirSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { ROOT, textOf } from '../docs/pages.ts';
-import { missingHistory, RELEASES } from '../releases/history.ts';
-import type { LogLine } from '../support/nodes/node-process.ts';
-import { OldRelease } from '../support/nodes/old-release.ts';
+import { ROOT, textOf } from '../../harness/manual/pages.ts';
+import { missingHistory, RELEASES } from '../../harness/releases/history.ts';
+import type { LogLine } from '../../harness/support/nodes/node-process.ts';
+import { OldRelease } from '../../harness/support/nodes/old-release.ts';
 import { assertCompatible } from './guard.ts';
 import { runScenario, type Telemetry } from './scenario.ts';
 

@@ -4,13 +4,13 @@ import type { TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
 import { ServerProcess } from '../../src/lib/launcher/server-process.ts';
-import { type Environment, NodeProcess } from '../support/nodes/node-process.ts';
-import { freePorts } from '../support/nodes/port.ts';
-import { FAST } from '../support/nodes/timeouts.ts';
-import { urlAt } from '../support/nodes/transport.ts';
-import { commandOf, inherited } from '../support/runtime.ts';
-import { NEVER_MS } from '../support/time.ts';
-import { explainWith, waitFor } from '../support/wait.ts';
+import { type Environment, NodeProcess } from '../../harness/support/nodes/node-process.ts';
+import { freePorts } from '../../harness/support/nodes/port.ts';
+import { FAST } from '../../harness/support/nodes/timeouts.ts';
+import { urlAt } from '../../harness/support/nodes/transport.ts';
+import { commandOf, inherited } from '../../harness/support/runtime.ts';
+import { NEVER_MS } from '../../harness/support/time.ts';
+import { explainWith, waitFor } from '../../harness/support/wait.ts';
 
 export interface Implementation {
   readonly name: string;

@@ -1,8 +1,8 @@
 /** The course's requirements, checked in the same way on the product and on `examples/minimal/`. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { NEVER_MS } from '../support/time.ts';
-import { DEADLINE_MS, waitFor } from '../support/wait.ts';
+import { NEVER_MS } from '../../harness/support/time.ts';
+import { DEADLINE_MS, waitFor } from '../../harness/support/wait.ts';
 import { type Cluster, MINIMAL, PRODUCT, startCluster } from './cluster.ts';
 
 const NODES = ['master', 's1', 's2'];

@@ -4,9 +4,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { parse } from 'yaml';
-import { CommandRun } from '../support/command.ts';
-import { newDirectory } from '../support/directory.ts';
-import { commandOf } from '../support/runtime.ts';
+import { CommandRun } from '../../harness/support/command.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
+import { commandOf } from '../../harness/support/runtime.ts';
 
 /** Keeps the Compose file of a build, which then fails. */
 const DOCKER = `#!/bin/sh

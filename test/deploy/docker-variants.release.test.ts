@@ -5,11 +5,11 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { ReplicatedLogClient } from '../../src/client.ts';
-import { readSection } from '../docs/pages.ts';
-import { findCommands } from '../kubernetes/manual.ts';
-import { backUp } from '../processes/backup/support.ts';
-import { freePorts } from '../support/nodes/port.ts';
-import { DEADLINE_MS, waitFor } from '../support/wait.ts';
+import { readSection } from '../../harness/manual/pages.ts';
+import { findCommands } from '../../harness/deploy/kubernetes-manual.ts';
+import { backUp } from '../../harness/backup/support.ts';
+import { freePorts } from '../../harness/support/nodes/port.ts';
+import { DEADLINE_MS, waitFor } from '../../harness/support/wait.ts';
 import {
   appendAndRead,
   clone,

@@ -5,7 +5,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { promisify } from 'node:util';
-import { waitFor } from '../support/wait.ts';
+import { waitFor } from '../../harness/support/wait.ts';
 import { assertStartedFromCache } from './compile-cache.ts';
 import { appendAndRead, clone, requiresClusterToken, skip } from './docker-clone.ts';
 

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { newDirectory } from '../support/directory.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
 
 const { withEnvFile } = await import(
   new URL('../../tools/cluster/env-file.mjs', import.meta.url).href

@@ -9,16 +9,16 @@ import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { COMMANDS } from '../../src/lib/cli/main.ts';
-import { ROOT, textOf } from '../docs/pages.ts';
-import { listen } from '../lib/server/http/listen.ts';
-import { serveSecondary } from '../lib/server/replication/secondary-server.ts';
-import { CommandRun } from '../support/command.ts';
-import { isInDepth } from '../support/depth.ts';
-import { newDirectory } from '../support/directory.ts';
-import { assertStatus, request } from '../support/http/client.ts';
-import { startMaster, startSecondary } from '../support/nodes/local.ts';
-import { freePorts } from '../support/nodes/port.ts';
-import { waitFor } from '../support/wait.ts';
+import { ROOT, textOf } from '../../harness/manual/pages.ts';
+import { listen } from '../../harness/server/http/listen.ts';
+import { serveSecondary } from '../../harness/server/replication/secondary-server.ts';
+import { CommandRun } from '../../harness/support/command.ts';
+import { isInDepth } from '../../harness/support/depth.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
+import { assertStatus, request } from '../../harness/support/http/client.ts';
+import { startMaster, startSecondary } from '../../harness/support/nodes/local.ts';
+import { freePorts } from '../../harness/support/nodes/port.ts';
+import { waitFor } from '../../harness/support/wait.ts';
 
 describe('the image', () => {
   it('is labelled with its version, commit and repository URL, without credentials', (t) => {

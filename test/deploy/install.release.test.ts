@@ -5,8 +5,8 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { newDirectory } from '../support/directory.ts';
-import { USER_ENV } from '../support/user-env.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
+import { USER_ENV } from '../../harness/support/user-env.ts';
 
 const MANIFEST = ['package.json', 'package-lock.json'];
 const BUILD_TOOLS = ['tools/package', 'tools/require-node.cjs'];

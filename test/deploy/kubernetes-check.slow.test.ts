@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import { parse } from 'yaml';
-import { textOf } from '../docs/pages.ts';
-import { CommandRun } from '../support/command.ts';
-import { newDirectory } from '../support/directory.ts';
+import { textOf } from '../../harness/manual/pages.ts';
+import { CommandRun } from '../../harness/support/command.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
 
 /** Runs the check with a kubectl that records its arguments, and fails at the first `apply`. */
 async function runCheck(t: TestContext, env: Record<string, string>) {

@@ -11,7 +11,7 @@ import {
   FIXED_MASTER,
   type Resource,
   withoutKustomize,
-} from './kustomization.ts';
+} from '../../harness/deploy/kustomization.ts';
 import { checkFields, checkValues } from './schemas.ts';
 
 /** Shutdown time: a master first transfers leadership, then every node drains pending requests. */

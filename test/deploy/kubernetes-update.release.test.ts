@@ -6,7 +6,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { extract, missingHistory, RELEASED, RELEASES } from '../releases/history.ts';
+import { extract, missingHistory, RELEASED, RELEASES } from '../../harness/releases/history.ts';
 import {
   containersOf,
   deploy,
@@ -15,7 +15,7 @@ import {
   type Resource,
   selects,
   withoutKustomize,
-} from './kustomization.ts';
+} from '../../harness/deploy/kustomization.ts';
 
 /** The resources that the folder builds in this release. */
 function builtBy(release: string, folder: string): Resource[] {

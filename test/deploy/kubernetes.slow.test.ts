@@ -9,7 +9,7 @@ import {
   readSecondaryConfig,
 } from '../../src/lib/server/runtime/config/config.ts';
 import { readMemberConfig } from '../../src/lib/server/runtime/config/member-config.ts';
-import { Authority } from '../support/http/certificates.ts';
+import { Authority } from '../../harness/support/http/certificates.ts';
 import {
   containersOf,
   deploy,
@@ -17,7 +17,7 @@ import {
   FIXED_MASTER,
   type Resource,
   withoutKustomize,
-} from './kustomization.ts';
+} from '../../harness/deploy/kustomization.ts';
 
 for (const [name, edit] of Object.entries(FIXED_MASTER)) {
   describe(`deploy/kubernetes, ${name}`, { skip: withoutKustomize }, () => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { it } from 'node:test';
-import { newDirectory } from '../support/directory.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
 
 const FILES = [
   '.ci/run',

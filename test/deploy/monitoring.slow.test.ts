@@ -6,9 +6,9 @@ import { writeFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { parse } from 'yaml';
 import { METRIC_NAMES } from '../../src/lib/server/runtime/metrics/metrics.ts';
-import { textOf } from '../docs/pages.ts';
-import { newDirectory } from '../support/directory.ts';
-import { APPLICATION_METRIC, promtool, withoutPromtool } from './promtool.ts';
+import { textOf } from '../../harness/manual/pages.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
+import { APPLICATION_METRIC, promtool, withoutPromtool } from '../../harness/deploy/promtool.ts';
 
 interface Alert {
   readonly alert: string;

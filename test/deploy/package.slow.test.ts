@@ -7,16 +7,16 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { CommandRun } from '../support/command.ts';
-import { isInDepth } from '../support/depth.ts';
-import { newDirectory } from '../support/directory.ts';
-import { freePorts } from '../support/nodes/port.ts';
-import { processes } from '../support/nodes/processes.ts';
-import { skipWithoutPostgres as skip, startPostgres } from '../support/postgres.ts';
-import { RUNTIME } from '../support/runtime.ts';
-import { USER_ENV } from '../support/user-env.ts';
-import { waitFor } from '../support/wait.ts';
-import { copyProject, copySources, packedTarball } from './tarball.ts';
+import { CommandRun } from '../../harness/support/command.ts';
+import { isInDepth } from '../../harness/support/depth.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
+import { freePorts } from '../../harness/support/nodes/port.ts';
+import { processes } from '../../harness/support/nodes/processes.ts';
+import { skipWithoutPostgres as skip, startPostgres } from '../../harness/support/postgres.ts';
+import { RUNTIME } from '../../harness/support/runtime.ts';
+import { USER_ENV } from '../../harness/support/user-env.ts';
+import { waitFor } from '../../harness/support/wait.ts';
+import { copyProject, copySources, packedTarball } from '../../harness/deploy/tarball.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 /** Limits on compressed sizes: of `dist/`, and of the whole package, which is mostly the manual's pictures. */
@@ -214,7 +214,7 @@ describe('the package', () => {
     await suite.test('exports typed events, with types and as a CommonJS bundle', () => {
       for (const name of ['@opentelemetry', 'arktype', 'valibot', 'zod'])
         fs.symlinkSync(join(ROOT, 'node_modules', name), join(folder, 'node_modules', name));
-      fs.copyFileSync(join(ROOT, 'test/client/events/types.ts'), join(folder, 'events.ts'));
+      fs.copyFileSync(join(ROOT, 'harness/sdk/events/types.ts'), join(folder, 'events.ts'));
       compile({ module: 'nodenext', declaration: true, skipLibCheck: true }, 'events.ts');
       const flags = ['--no-experimental-require-module', '--print', REQUIRING_EVENTS];
       assert.equal(run(folder, process.execPath, ...flags), 'true\n');

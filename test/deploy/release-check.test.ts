@@ -4,8 +4,8 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { ROOT } from '../docs/pages.ts';
-import { newDirectory } from '../support/directory.ts';
+import { ROOT } from '../../harness/manual/pages.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
 
 /** Replaces the installations, and every `make` target succeeds. */
 const STUBS = `

@@ -8,14 +8,14 @@ import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { describe, it, type TestContext } from 'node:test';
 import { parse } from 'yaml';
-import { newDirectory } from '../support/directory.ts';
-import { damageEntry, indexedSegments, SMALL_SEGMENTS } from '../support/disk/segment-files.ts';
-import { Authority } from '../support/http/certificates.ts';
-import { kill, NodeProcess } from '../support/nodes/node-process.ts';
-import { freePorts } from '../support/nodes/port.ts';
-import { FAST } from '../support/nodes/timeouts.ts';
-import { waitFor } from '../support/wait.ts';
-import { deploy, environmentOf, FIXED_MASTER, withoutKustomize } from './kustomization.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
+import { damageEntry, indexedSegments, SMALL_SEGMENTS } from '../../harness/support/disk/segment-files.ts';
+import { Authority } from '../../harness/support/http/certificates.ts';
+import { kill, NodeProcess } from '../../harness/support/nodes/node-process.ts';
+import { freePorts } from '../../harness/support/nodes/port.ts';
+import { FAST } from '../../harness/support/nodes/timeouts.ts';
+import { waitFor } from '../../harness/support/wait.ts';
+import { deploy, environmentOf, FIXED_MASTER, withoutKustomize } from '../../harness/deploy/kustomization.ts';
 
 type Settings = Record<string, string>;
 

@@ -4,11 +4,11 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { ReplicatedLogClient } from '../../src/client.ts';
-import { ROOT } from '../docs/pages.ts';
-import { missingHistory, releasedFolder } from '../releases/history.ts';
-import { CommandRun } from '../support/command.ts';
-import { newDirectory } from '../support/directory.ts';
-import { DEADLINE_MS, waitFor } from '../support/wait.ts';
+import { ROOT } from '../../harness/manual/pages.ts';
+import { missingHistory, releasedFolder } from '../../harness/releases/history.ts';
+import { CommandRun } from '../../harness/support/command.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
+import { DEADLINE_MS, waitFor } from '../../harness/support/wait.ts';
 
 const RECEIPT = 'Your receipt';
 const REMINDER = 'Please pay your order';

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { describeUnusedVolume } from '../../deploy/image/unused-volume.ts';
-import { newDirectory } from '../support/directory.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
 
 it('a container warns of its volume only if that has a log, and DATA_DIR is not set', (t) => {
   const volume = newDirectory(t);

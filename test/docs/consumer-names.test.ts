@@ -1,7 +1,7 @@
 /** Users run several examples on one cluster, where two consumers of one name would fail with 409. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { PAGES, textOf } from './pages.ts';
+import { PAGES, textOf } from '../../harness/manual/pages.ts';
 
 const CREATION =
   /(?:\.(?:work|consume|createConsumer|create_consumer)\(\s*['"]|replicated-log consume |PUT \$M\/consumers\/)([a-z][\w-]*)/g;

@@ -5,10 +5,10 @@
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
-import { mustAppend, request } from '../support/http/client.ts';
-import { kill, processes } from '../support/nodes/processes.ts';
-import { range } from '../support/range.ts';
-import { waitFor } from '../support/wait.ts';
+import { mustAppend, request } from '../../harness/support/http/client.ts';
+import { kill, processes } from '../../harness/support/nodes/processes.ts';
+import { range } from '../../harness/support/range.ts';
+import { waitFor } from '../../harness/support/wait.ts';
 
 const INDEX = 'index-000001-from-1.bin';
 /** Twenty of these fill more than one segment. */

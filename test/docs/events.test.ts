@@ -5,10 +5,10 @@ import * as openTelemetry from '@opentelemetry/api';
 import { suppressTracing } from '@opentelemetry/core';
 import { z } from 'zod';
 import { EventLog, type EventLogOptions, event } from '../../src/events.ts';
-import { recordSpans } from '../client/events/spans.ts';
-import { listEvents, PAID, setUp } from '../client/events/support.ts';
-import { waitFor } from '../support/wait.ts';
-import { textOf } from './pages.ts';
+import { recordSpans } from '../../harness/sdk/events/spans.ts';
+import { listEvents, PAID, setUp } from '../../harness/sdk/events/support.ts';
+import { waitFor } from '../../harness/support/wait.ts';
+import { textOf } from '../../harness/manual/pages.ts';
 
 /** Runs the page's worker for two events, and returns the names of the spans before it is stopped. */
 async function traceWorker(

@@ -8,12 +8,12 @@ import {
   DAY_MS,
   FIXED,
   TYPES,
-} from '../processes/backup/busy-application.ts';
-import { newBackupPath } from '../processes/backup/support.ts';
-import { runCommand } from '../support/command.ts';
-import { startCluster } from '../support/nodes/local.ts';
-import { waitFor } from '../support/wait.ts';
-import { readSection } from './pages.ts';
+} from '../../harness/backup/busy-application.ts';
+import { newBackupPath } from '../../harness/backup/support.ts';
+import { runCommand } from '../../harness/support/command.ts';
+import { startCluster } from '../../harness/support/nodes/local.ts';
+import { waitFor } from '../../harness/support/wait.ts';
+import { readSection } from '../../harness/manual/pages.ts';
 
 const GUIDE = 'docs/build/guide.md';
 /** The order that the guide's commands name. */

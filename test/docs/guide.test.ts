@@ -1,7 +1,7 @@
 /** Checks that the guide quotes the shop's source. `commands.slow.test.ts` runs its commands. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { textOf } from './pages.ts';
+import { textOf } from '../../harness/manual/pages.ts';
 
 const withoutIndentation = (code: string) => code.replaceAll(/^ +/gm, '');
 

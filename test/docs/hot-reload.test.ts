@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { EventLog, event } from '../../src/events.ts';
-import { clientOf } from '../client/support.ts';
-import { startMaster } from '../support/nodes/local.ts';
-import { waitFor } from '../support/wait.ts';
-import { textOf } from './pages.ts';
+import { clientOf } from '../../harness/sdk/client/support.ts';
+import { startMaster } from '../../harness/support/nodes/local.ts';
+import { waitFor } from '../../harness/support/wait.ts';
+import { textOf } from '../../harness/manual/pages.ts';
 
 const [, EXAMPLE = ''] =
   /## Hot reloads\n.*?```ts\n(.*?)```/s.exec(textOf('docs/build/jobs.md')) ?? [];

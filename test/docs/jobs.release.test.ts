@@ -4,12 +4,12 @@ import { describe, it, type TestContext } from 'node:test';
 import { Cron } from 'croner';
 import { z } from 'zod';
 import { type EventEntry, EventLog, event } from '../../src/events.ts';
-import { clientOf } from '../client/support.ts';
-import { consumerOf } from '../lib/server/consumers/consumer-harness.ts';
-import { startMaster } from '../support/nodes/local.ts';
-import { waitFor } from '../support/wait.ts';
-import { findExcerpt, runCode } from './excerpts.ts';
-import { readSection } from './pages.ts';
+import { clientOf } from '../../harness/sdk/client/support.ts';
+import { consumerOf } from '../../harness/server/consumers/consumer-harness.ts';
+import { startMaster } from '../../harness/support/nodes/local.ts';
+import { waitFor } from '../../harness/support/wait.ts';
+import { findExcerpt, runCode } from '../../harness/manual/excerpts.ts';
+import { readSection } from '../../harness/manual/pages.ts';
 
 const QUEUE = { tags: ['to:hooks'], orderBy: 'tenant:' };
 const Invoice = z.object({ tenant: z.string(), invoice: z.string() });

@@ -5,8 +5,8 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { waitFor } from '../support/wait.ts';
-import { findBlock, growToThree, Machine, PAGE } from './production-machine.ts';
+import { waitFor } from '../../harness/support/wait.ts';
+import { findBlock, growToThree, Machine, PAGE } from '../../harness/manual/production-machine.ts';
 
 const WAY_OUT =
   /delete the file `(\w+)` in its DATA_DIR.*only itself in MEMBERS.*JOIN.*members add/;

@@ -9,11 +9,11 @@ import { z } from 'zod';
 import { writeAtomically } from '../../examples/shop/src/files.ts';
 import { LogResetError } from '../../src/client.ts';
 import { EventLog, event } from '../../src/events.ts';
-import { setUp } from '../client/events/support.ts';
-import { newDirectory } from '../support/directory.ts';
-import { waitFor } from '../support/wait.ts';
-import { findExcerpt, runCode } from './excerpts.ts';
-import { textOf } from './pages.ts';
+import { setUp } from '../../harness/sdk/events/support.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
+import { waitFor } from '../../harness/support/wait.ts';
+import { findExcerpt, runCode } from '../../harness/manual/excerpts.ts';
+import { textOf } from '../../harness/manual/pages.ts';
 
 const skip = !isBuiltin('node:sqlite') && 'this Node has no node:sqlite';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { anchorsOf, ROOT, rowsUnder, textOf } from './pages.ts';
+import { anchorsOf, ROOT, rowsUnder, textOf } from '../../harness/manual/pages.ts';
 
 const PAGE = 'docs/internals/reading-path.md';
 /** A function of the example or the product. Captures `name` or `Class.name`, and its path. */

@@ -13,11 +13,11 @@ import { mayTakeOver } from '../../src/lib/server/core/recovery/completeness.ts'
 import * as httpLimits from '../../src/lib/server/http/limits.ts';
 import * as replicationLimits from '../../src/lib/server/replication/limits.ts';
 import { LOG_UNREAD_BYTES_MAX } from '../../src/lib/server/runtime/logging/logger.ts';
-import { DOCUMENT } from '../openapi/document.ts';
-import { examplesOf } from './examples.ts';
-import { isRunnable } from './page-runner.ts';
-import { PAGES, rowsUnder, textOf } from './pages.ts';
-import { PAGES_WITH_TABLES, pageWithTables } from './tables.ts';
+import { DOCUMENT } from '../../harness/openapi/document.ts';
+import { examplesOf } from '../../harness/manual/examples.ts';
+import { isRunnable } from '../../harness/manual/page-runner.ts';
+import { PAGES, rowsUnder, textOf } from '../../harness/manual/pages.ts';
+import { PAGES_WITH_TABLES, pageWithTables } from '../../harness/manual/tables.ts';
 
 const PROTOCOL = textOf('docs/reference/http-api.md');
 const LIMITS = textOf('docs/reference/limits.md');

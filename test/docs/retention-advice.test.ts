@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { it } from 'node:test';
-import { examplesOf } from './examples.ts';
-import { PAGES, ROOT, textOf } from './pages.ts';
+import { examplesOf } from '../../harness/manual/examples.ts';
+import { PAGES, ROOT, textOf } from '../../harness/manual/pages.ts';
 
 const DELETING_SETTING = /RETAIN_\w+(?:=|: |,?\s+value: )"?[1-9]|--trim\b/;
 const TRIM_ADVICE =

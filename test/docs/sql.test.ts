@@ -1,9 +1,9 @@
 /** Checks that docs/build/sql.md and jobs.md quote code that the tests in `test/neighbours/` run. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { readSection, textOf } from './pages.ts';
+import { readSection, textOf } from '../../harness/manual/pages.ts';
 
-const ORM_APP = 'test/neighbours/orm-app';
+const ORM_APP = 'harness/sdk/postgres/orm-app';
 /** The modules of orm-app/ that run each row of the table of libraries. */
 const MODULES = [
   'pg',

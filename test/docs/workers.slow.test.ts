@@ -4,10 +4,10 @@ import { describe, it } from 'node:test';
 import { ReplicatedLogClient } from '../../src/client.ts';
 import { EventLog, event } from '../../src/events.ts';
 import { QUEUE, setUpJob } from '../client/events/final-failure-support.ts';
-import { clientOf } from '../client/support.ts';
-import { startMaster } from '../support/nodes/local.ts';
-import { waitFor } from '../support/wait.ts';
-import { findExcerpt, runCode } from './excerpts.ts';
+import { clientOf } from '../../harness/sdk/client/support.ts';
+import { startMaster } from '../../harness/support/nodes/local.ts';
+import { waitFor } from '../../harness/support/wait.ts';
+import { findExcerpt, runCode } from '../../harness/manual/excerpts.ts';
 
 it("the production page's idle worker reports an outage to its logger", async (t) => {
   const master = await startMaster(t, []);

@@ -1,6 +1,6 @@
 /** The manual's steps for the CronJob and for a restore. */
 import assert from 'node:assert/strict';
-import { findCommands } from './manual.ts';
+import { findCommands } from '../../harness/deploy/kubernetes-manual.ts';
 import { KUSTOMIZATION, type Members } from './members.ts';
 import type { Namespace } from './namespace.ts';
 import type { ScenarioContext } from './scenario.ts';

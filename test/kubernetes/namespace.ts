@@ -10,8 +10,8 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Resource } from '../deploy/kustomization.ts';
-import { ROOT } from '../docs/pages.ts';
+import type { Resource } from '../../harness/deploy/kustomization.ts';
+import { ROOT } from '../../harness/manual/pages.ts';
 
 /** The limit for a command, such as a whole rollout, and for a wait. */
 const WAIT_MS_MAX = 600_000;

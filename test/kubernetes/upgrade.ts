@@ -1,6 +1,6 @@
 /** Upgrades of the three members by the manual's commands, while a client appends. */
 import assert from 'node:assert/strict';
-import { findCommand, findCommands } from './manual.ts';
+import { findCommand, findCommands } from '../../harness/deploy/kubernetes-manual.ts';
 import { Members, PODS } from './members.ts';
 import type { Namespace } from './namespace.ts';
 import type { ScenarioContext } from './scenario.ts';

@@ -1,14 +1,14 @@
 /** Shows that the invariants which no row of `checks.ts` breaks can fail. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Model } from './checker/model.ts';
-import { search } from './checker/search.ts';
-import { createMembershipModel } from './membership/model.ts';
-import { DEFAULTS } from './recovery/config.ts';
-import { createInitialState } from './recovery/init.ts';
-import { createRecoveryModel } from './recovery/model.ts';
-import { append, receiveFrame } from './recovery/replication.ts';
-import type { Node } from './recovery/state.ts';
+import type { Model } from '../../harness/model/checker/model.ts';
+import { search } from '../../harness/model/checker/search.ts';
+import { createMembershipModel } from '../../harness/model/membership/model.ts';
+import { DEFAULTS } from '../../harness/model/recovery/config.ts';
+import { createInitialState } from '../../harness/model/recovery/init.ts';
+import { createRecoveryModel } from '../../harness/model/recovery/model.ts';
+import { append, receiveFrame } from '../../harness/model/recovery/replication.ts';
+import type { Node } from '../../harness/model/recovery/state.ts';
 
 const STATES_MAX = 200_000;
 

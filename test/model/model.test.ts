@@ -7,12 +7,12 @@ import {
   formatResult,
   isAsExpected,
   runCheck,
-} from './checker/check.ts';
-import type { Model } from './checker/model.ts';
-import { search } from './checker/search.ts';
-import { formatTrace } from './checker/trace.ts';
-import { MEMBERSHIP_CHECKS } from './membership/checks.ts';
-import { RECOVERY_CHECKS } from './recovery/checks.ts';
+} from '../../harness/model/checker/check.ts';
+import type { Model } from '../../harness/model/checker/model.ts';
+import { search } from '../../harness/model/checker/search.ts';
+import { formatTrace } from '../../harness/model/checker/trace.ts';
+import { MEMBERSHIP_CHECKS } from '../../harness/model/membership/checks.ts';
+import { RECOVERY_CHECKS } from '../../harness/model/recovery/checks.ts';
 
 const CHECKS = [...RECOVERY_CHECKS, ...MEMBERSHIP_CHECKS];
 

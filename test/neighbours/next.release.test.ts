@@ -3,14 +3,14 @@ import assert from 'node:assert/strict';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
-import { packedTarball } from '../deploy/tarball.ts';
-import { ROOT } from '../docs/pages.ts';
-import { CommandRun } from '../support/command.ts';
-import { newDirectory } from '../support/directory.ts';
-import { freePort } from '../support/nodes/port.ts';
-import { processes } from '../support/nodes/processes.ts';
-import { USER_ENV } from '../support/user-env.ts';
-import { waitFor } from '../support/wait.ts';
+import { packedTarball } from '../../harness/deploy/tarball.ts';
+import { ROOT } from '../../harness/manual/pages.ts';
+import { CommandRun } from '../../harness/support/command.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
+import { freePort } from '../../harness/support/nodes/port.ts';
+import { processes } from '../../harness/support/nodes/processes.ts';
+import { USER_ENV } from '../../harness/support/user-env.ts';
+import { waitFor } from '../../harness/support/wait.ts';
 
 const ENV = {
   ...USER_ENV,

@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import type { Entry, ReadOptions, ReplicatedLogClient } from '../../src/client.ts';
-import { python } from '../client/python/support.ts';
-import { collected, seqsOf } from '../client/support.ts';
-import { senderTo, startGateway } from '../streams/gateway.ts';
-import { runCommand } from '../support/command.ts';
-import { newDirectory } from '../support/directory.ts';
-import { range } from '../support/range.ts';
-import { waitFor } from '../support/wait.ts';
+import { python } from '../../harness/python/support.ts';
+import { collected, seqsOf } from '../../harness/sdk/client/support.ts';
+import { senderTo, startGateway } from '../../harness/streams/gateway.ts';
+import { runCommand } from '../../harness/support/command.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
+import { range } from '../../harness/support/range.ts';
+import { waitFor } from '../../harness/support/wait.ts';
 
 export interface Context {
   readonly t: TestContext;

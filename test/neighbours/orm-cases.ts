@@ -9,9 +9,9 @@ import { after, it, type TestContext } from 'node:test';
 import pg from 'pg';
 import { ReplicatedLogClient } from '../../src/client.ts';
 import { type Driver, Outbox, type RelayOptions } from '../../src/postgres.ts';
-import { startPostgres } from '../support/postgres.ts';
-import { waitFor } from '../support/wait.ts';
-import type { Open } from './orm-app/library.ts';
+import { startPostgres } from '../../harness/support/postgres.ts';
+import { waitFor } from '../../harness/support/wait.ts';
+import type { Open } from '../../harness/sdk/postgres/orm-app/library.ts';
 
 /** It looks like a placeholder and like SQL, which an adapter must not interpret. */
 const MESSAGE = "it's $1; -- \\ я";

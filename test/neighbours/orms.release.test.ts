@@ -8,12 +8,12 @@ import { promisify } from 'node:util';
 import pg from 'pg';
 import { ReplicatedLogClient } from '../../src/client.ts';
 import { Outbox, ReadModel } from '../../src/postgres.ts';
-import { NPM_ENV, runIn } from '../deploy/shop.ts';
-import { ROOT } from '../docs/pages.ts';
-import { PLATFORMS, type Platform } from '../platforms/platforms.ts';
-import { processes } from '../support/nodes/processes.ts';
-import { skipWithoutPostgres as skip, startPostgres } from '../support/postgres.ts';
-import { installOrmApp } from './orm-install.ts';
+import { NPM_ENV, runIn } from '../../harness/deploy/shop.ts';
+import { ROOT } from '../../harness/manual/pages.ts';
+import { PLATFORMS, type Platform } from '../../harness/platforms/platforms.ts';
+import { processes } from '../../harness/support/nodes/processes.ts';
+import { skipWithoutPostgres as skip, startPostgres } from '../../harness/support/postgres.ts';
+import { installOrmApp } from '../../harness/sdk/postgres/orm-install.ts';
 
 /** The modules of orm-app/ that run under Node. */
 const LIBRARIES = [

@@ -4,13 +4,13 @@ import { once } from 'node:events';
 import { describe, type TestContext, test } from 'node:test';
 import { Outbox } from '../../src/postgres.ts';
 import { startLog } from '../../src/testing.ts';
-import { OutboxRig, sharePostgres } from '../support/outbox.ts';
-import { skipWithoutPgpool, startPgpool } from '../support/pgpool.ts';
-import { startReplica } from '../support/postgres.ts';
-import { range } from '../support/range.ts';
-import { waitFor } from '../support/wait.ts';
-import { type Library, openPool } from './orm-app/library.ts';
-import { setUpReadModel } from './read-model-rig.ts';
+import { OutboxRig, sharePostgres } from '../../harness/support/outbox.ts';
+import { skipWithoutPgpool, startPgpool } from '../../harness/support/pgpool.ts';
+import { startReplica } from '../../harness/support/postgres.ts';
+import { range } from '../../harness/support/range.ts';
+import { waitFor } from '../../harness/support/wait.ts';
+import { type Library, openPool } from '../../harness/sdk/postgres/orm-app/library.ts';
+import { setUpReadModel } from '../../harness/sdk/postgres/read-model-rig.ts';
 
 describe('an outbox behind Pgpool-II', { skip: skipWithoutPgpool }, () => {
   const postgres = sharePostgres();

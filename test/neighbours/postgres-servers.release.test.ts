@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import pg from 'pg';
-import { CommandRun } from '../support/command.ts';
-import { skipWithoutPgBouncer, startPgBouncer, startPostgres } from '../support/postgres.ts';
-import { waitFor } from '../support/wait.ts';
+import { CommandRun } from '../../harness/support/command.ts';
+import { skipWithoutPgBouncer, startPgBouncer, startPostgres } from '../../harness/support/postgres.ts';
+import { waitFor } from '../../harness/support/wait.ts';
 
 /** Runs the statements on one new connection, and returns the first row of the last. */
 async function query(url: string, ...statements: string[]) {

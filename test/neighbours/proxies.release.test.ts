@@ -4,16 +4,16 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { startWorker } from '../client/consume/support.ts';
-import { clientOf, collected, RecordedTail } from '../client/support.ts';
-import { senderTo, startGateway } from '../streams/gateway.ts';
-import { CommandRun } from '../support/command.ts';
-import { newDirectory } from '../support/directory.ts';
-import { post, untilHealth } from '../support/http/client.ts';
-import { freePort } from '../support/nodes/port.ts';
-import { processes } from '../support/nodes/processes.ts';
-import { range } from '../support/range.ts';
-import { waitFor } from '../support/wait.ts';
+import { startWorker } from '../../harness/sdk/client/consume/support.ts';
+import { clientOf, collected, RecordedTail } from '../../harness/sdk/client/support.ts';
+import { senderTo, startGateway } from '../../harness/streams/gateway.ts';
+import { CommandRun } from '../../harness/support/command.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
+import { post, untilHealth } from '../../harness/support/http/client.ts';
+import { freePort } from '../../harness/support/nodes/port.ts';
+import { processes } from '../../harness/support/nodes/processes.ts';
+import { range } from '../../harness/support/range.ts';
+import { waitFor } from '../../harness/support/wait.ts';
 import {
   DEFAULT_HAPROXY,
   DEFAULT_NGINX,

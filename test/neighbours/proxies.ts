@@ -5,12 +5,12 @@ import { chmodSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { textOf } from '../docs/pages.ts';
-import { CommandRun } from '../support/command.ts';
-import { newDirectory } from '../support/directory.ts';
-import { freePort } from '../support/nodes/port.ts';
-import { NEVER_MS } from '../support/time.ts';
-import { waitFor } from '../support/wait.ts';
+import { textOf } from '../../harness/manual/pages.ts';
+import { CommandRun } from '../../harness/support/command.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
+import { freePort } from '../../harness/support/nodes/port.ts';
+import { NEVER_MS } from '../../harness/support/time.ts';
+import { waitFor } from '../../harness/support/wait.ts';
 
 export interface ProxySetup {
   readonly name: string;

@@ -6,11 +6,11 @@ import { after, it, type TestContext } from 'node:test';
 import { ReplicatedLogClient } from '../../src/client.ts';
 import { extractRows } from '../../src/lib/sdk/postgres/database.ts';
 import { type Driver, ReadModelError } from '../../src/postgres.ts';
-import { startPostgres } from '../support/postgres.ts';
-import { range } from '../support/range.ts';
-import { waitFor } from '../support/wait.ts';
-import type { Open } from './orm-app/library.ts';
-import { setUpReadModel } from './read-model-rig.ts';
+import { startPostgres } from '../../harness/support/postgres.ts';
+import { range } from '../../harness/support/range.ts';
+import { waitFor } from '../../harness/support/wait.ts';
+import type { Open } from '../../harness/sdk/postgres/orm-app/library.ts';
+import { setUpReadModel } from '../../harness/sdk/postgres/read-model-rig.ts';
 
 const HANDLER_TIMEOUT_MS = 500;
 /** Beyond the time limit that `take` sets in Postgres. */

@@ -4,16 +4,16 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import pg from 'pg';
-import { NPM_ENV, runIn } from '../deploy/shop.ts';
-import { copyProject } from '../deploy/tarball.ts';
-import { examplesOf } from '../docs/examples.ts';
-import { findExcerpt } from '../docs/excerpts.ts';
-import { readSection, textOf } from '../docs/pages.ts';
-import { CommandRun } from '../support/command.ts';
-import { newDirectory } from '../support/directory.ts';
-import { startMaster } from '../support/nodes/local.ts';
-import { skipWithoutPostgres as skip, startPostgres } from '../support/postgres.ts';
-import { checkWalletsOnPglite } from './wallets/pglite.ts';
+import { NPM_ENV, runIn } from '../../harness/deploy/shop.ts';
+import { copyProject } from '../../harness/deploy/tarball.ts';
+import { examplesOf } from '../../harness/manual/examples.ts';
+import { findExcerpt } from '../../harness/manual/excerpts.ts';
+import { readSection, textOf } from '../../harness/manual/pages.ts';
+import { CommandRun } from '../../harness/support/command.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
+import { startMaster } from '../../harness/support/nodes/local.ts';
+import { skipWithoutPostgres as skip, startPostgres } from '../../harness/support/postgres.ts';
+import { checkWalletsOnPglite } from '../../harness/sdk/postgres/wallets/pglite.ts';
 
 const STOP_WHILE_DOWN = `
 import { startLog } from 'replicated-log/testing';

@@ -15,12 +15,12 @@ import type { NodePort } from '../../src/lib/server/api/ports.ts';
 import { nodeRoutes } from '../../src/lib/server/api/routes.ts';
 import type { Route } from '../../src/lib/server/http/inbound/server.ts';
 import { readSourceFile } from '../../src/lib/server/http/inbound/static-response.ts';
-import { MASTER } from '../lib/server/api/served-routes.ts';
-import { request } from '../support/http/client.ts';
-import { startCluster, startMembers } from '../support/nodes/local.ts';
-import { DOCUMENT, escapeSegment, lookUp, objects, type Pointer, type Schema } from './document.ts';
-import { checkContent, checkValue } from './responses.ts';
-import { generateJson } from './source.ts';
+import { MASTER } from '../../harness/server/api/served-routes.ts';
+import { request } from '../../harness/support/http/client.ts';
+import { startCluster, startMembers } from '../../harness/support/nodes/local.ts';
+import { DOCUMENT, escapeSegment, lookUp, objects, type Pointer, type Schema } from '../../harness/openapi/document.ts';
+import { checkContent, checkValue } from '../../harness/openapi/responses.ts';
+import { generateJson } from '../../harness/openapi/source.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { newDirectory } from '../support/directory.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
 import {
   append,
   assertStatus,
@@ -11,11 +11,11 @@ import {
   post,
   request,
   setFaults,
-} from '../support/http/client.ts';
-import { startCluster, startElected, startSecondary } from '../support/nodes/local.ts';
-import { type Member, processes } from '../support/nodes/processes.ts';
-import { SHORT_ELECTION_TIMEOUT } from '../support/nodes/timeouts.ts';
-import { waitFor } from '../support/wait.ts';
+} from '../../harness/support/http/client.ts';
+import { startCluster, startElected, startSecondary } from '../../harness/support/nodes/local.ts';
+import { type Member, processes } from '../../harness/support/nodes/processes.ts';
+import { SHORT_ELECTION_TIMEOUT } from '../../harness/support/nodes/timeouts.ts';
+import { waitFor } from '../../harness/support/wait.ts';
 
 /** A timeout long enough that no election starts spontaneously, even on a busy machine. */
 const NO_ELECTIONS = { ELECTION_TIMEOUT_MS: 15_000, HEARTBEAT_TIMEOUT_MS: 1000 };

@@ -6,8 +6,8 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { it } from 'node:test';
 import { PROBLEMS } from '../../src/lib/protocol/problems.ts';
-import { ROOT, textOf } from '../docs/pages.ts';
-import { DOCUMENT, objects } from './document.ts';
+import { ROOT, textOf } from '../../harness/manual/pages.ts';
+import { DOCUMENT, objects } from '../../harness/openapi/document.ts';
 
 const OBJECTS = [...objects(DOCUMENT)].map(([, value]) => value);
 /** A string with a prefix of our own headers, or any name that is read from `headers`. */

@@ -10,9 +10,9 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import { copyProject } from '../deploy/tarball.ts';
-import { newDirectory } from '../support/directory.ts';
-import { explainMissing, PLATFORMS, type Platform, parsePlatform } from './platforms.ts';
+import { copyProject } from '../../harness/deploy/tarball.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
+import { explainMissing, PLATFORMS, type Platform, parsePlatform } from '../../harness/platforms/platforms.ts';
 
 const SUITE_MS_MAX = 600_000;
 const BUNDLE = 'platform.test.mjs';

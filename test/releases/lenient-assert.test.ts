@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import lenientAssert from './lenient-assert.ts';
+import lenientAssert from '../../harness/releases/lenient-assert.ts';
 
 describe("`deepEqual` in a release's tests", () => {
   it('ignores an added field', () => {

@@ -10,7 +10,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { it } from 'node:test';
-import { NEWEST, missingHistory as skip } from './history.ts';
+import { NEWEST, missingHistory as skip } from '../../harness/releases/history.ts';
 import { createTree } from './release-tree.ts';
 import { listOwnTests } from './selection.ts';
 
@@ -21,7 +21,7 @@ const ENV = { ...process.env, NODE_TEST_CONTEXT: undefined, TEST_ALL: '', NODE_V
 it(`the tests of ${NEWEST} pass`, { skip }, async (t) => {
   const files = listOwnTests().filter((file) => file.match(ONLY));
   assert(files.length > 0, `ONLY=${ONLY} matches no test file of ${NEWEST}`);
-  const runner = spawn(process.execPath, ['test/runner/start.mjs', ...files], {
+  const runner = spawn(process.execPath, ['harness/runner/start.mjs', ...files], {
     cwd: await createTree(t),
     env: ENV,
     stdio: ['ignore', 'pipe', 'inherit'],

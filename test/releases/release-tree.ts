@@ -8,12 +8,12 @@ import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { pathToFileURL } from 'node:url';
-import { ROOT, textOf } from '../docs/pages.ts';
-import { NEWEST, releasedFolder, releasedPaths } from './history.ts';
+import { ROOT, textOf } from '../../harness/manual/pages.ts';
+import { NEWEST, releasedFolder, releasedPaths } from '../../harness/releases/history.ts';
 import { withLaterResponses } from './later-responses.ts';
-import { reword } from './rewordings.ts';
+import { reword } from '../../harness/releases/rewordings.ts';
 
-const { bundlePrograms } = await import(new URL('../support/bundle.mjs', import.meta.url).href);
+const { bundlePrograms } = await import(new URL('../../harness/support/bundle.mjs', import.meta.url).href);
 
 const PROGRAMS = ['master', 'secondary', 'cli'];
 const LIBRARIES = ['client', 'events', 'postgres', 'testing'];

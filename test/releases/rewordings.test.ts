@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { missingHistory, NEWEST, releasedText } from './history.ts';
-import { REWORDINGS, type Rewording, reword } from './rewordings.ts';
+import { missingHistory, NEWEST, releasedText } from '../../harness/releases/history.ts';
+import { REWORDINGS, type Rewording, reword } from '../../harness/releases/rewordings.ts';
 
 describe('a rewording', () => {
   const file = 'test/client/retries.test.ts';

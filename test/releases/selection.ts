@@ -1,6 +1,6 @@
 /** Which of the newest release's own test files run against the current code. */
 import assert from 'node:assert/strict';
-import { NEWEST, releasedPaths } from './history.ts';
+import { NEWEST, releasedPaths } from '../../harness/releases/history.ts';
 
 /** Path prefixes. That of a file ends before the suffix of its tier. */
 const EXCLUDED = [

@@ -8,9 +8,9 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { PINNED_NODE, PLATFORMS } from '../platforms/platforms.ts';
-import { CommandRun } from '../support/command.ts';
-import { newDirectory } from '../support/directory.ts';
+import { PINNED_NODE, PLATFORMS } from '../../harness/platforms/platforms.ts';
+import { CommandRun } from '../../harness/support/command.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
 
 /** Starts a registry. With `env`, programs use it, and have empty caches. */
 async function startRegistry(t: TestContext, respond: RequestListener) {
@@ -52,7 +52,7 @@ async function passOnNode20(t: TestContext, env: NodeJS.ProcessEnv): Promise<Com
   const node20 = await PLATFORMS['node-20.19']();
   const SCRIPT = join(newDirectory(t), 'script');
   fs.writeFileSync(SCRIPT, 'pass');
-  const line = ['node', 'test/runner/start.mjs', 'test/runner/fixtures/scripted.ts'];
+  const line = ['node', 'harness/runner/start.mjs', 'test/runner/fixtures/scripted.ts'];
   const run = new CommandRun(t, line, { ...node20.env, ...env, SCRIPT, EXPECTED_NODE: '20.19.0' });
   assert.match(await run.succeeded(), /^2 passed/m);
   return run;

@@ -2,10 +2,10 @@
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { newDirectory } from '../support/directory.ts';
-import { waitFor } from '../support/wait.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
+import { waitFor } from '../../harness/support/wait.ts';
 
-const RUNNER = 'test/runner/start.mjs';
+const RUNNER = 'harness/runner/start.mjs';
 
 function isRunning(pid: number): boolean {
   try {

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { PINNED_NODE, PLATFORMS } from '../platforms/platforms.ts';
-import { CommandRun } from '../support/command.ts';
-import { newDirectory } from '../support/directory.ts';
+import { PINNED_NODE, PLATFORMS } from '../../harness/platforms/platforms.ts';
+import { CommandRun } from '../../harness/support/command.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
 
-const RUNNER = 'test/runner/start.mjs';
+const RUNNER = 'harness/runner/start.mjs';
 const FIXTURE = 'test/runner/fixtures/scripted.ts';
 
 /** Runs the fixture. `unused` is the part of the script that no run has reached. */

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { it } from 'node:test';
-import { selectFiles } from './selection.ts';
+import { selectFiles } from '../../harness/runner/selection.ts';
 
 const skip = !('globSync' in fs) && 'globs need Node 22';
 

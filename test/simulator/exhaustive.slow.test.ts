@@ -4,15 +4,15 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { isInDepth } from '../support/depth.ts';
-import { hasEntry } from './checks/log-checks.ts';
-import { TakeoverChecks } from './checks/takeover-checks.ts';
-import { AppendClient } from './clients/append-client.ts';
-import { FAULT_FREE, type FaultProfile } from './faults/fault-profile.ts';
-import { checkConverged, healAndSettle } from './simulate.ts';
-import { FIXED } from './world/fixed-cluster.ts';
-import type { Machine } from './world/machine.ts';
-import { World } from './world/world.ts';
+import { isInDepth } from '../../harness/support/depth.ts';
+import { hasEntry } from '../../harness/simulator/checks/log-checks.ts';
+import { TakeoverChecks } from '../../harness/simulator/checks/takeover-checks.ts';
+import { AppendClient } from '../../harness/simulator/clients/append-client.ts';
+import { FAULT_FREE, type FaultProfile } from '../../harness/simulator/faults/fault-profile.ts';
+import { checkConverged, healAndSettle } from '../../harness/simulator/simulate.ts';
+import { FIXED } from '../../harness/simulator/world/fixed-cluster.ts';
+import type { Machine } from '../../harness/simulator/world/machine.ts';
+import { World } from '../../harness/simulator/world/world.ts';
 
 const STRIDE = isInDepth ? 1 : 8;
 const RESTART_MS = [15, 2500];

@@ -3,17 +3,17 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { clientOf } from '../client/support.ts';
-import { ROOT, textOf } from '../docs/pages.ts';
-import { findBlock } from '../docs/production-machine.ts';
-import { assertRejected, backUp, newBackupPath } from '../processes/backup/support.ts';
-import { CommandRun, runCommand } from '../support/command.ts';
-import { newDirectory } from '../support/directory.ts';
-import { type HasUrl, health, mustAppend, put } from '../support/http/client.ts';
-import { startCluster } from '../support/nodes/local.ts';
-import { processes } from '../support/nodes/processes.ts';
-import { commandOf, programOf } from '../support/runtime.ts';
-import { waitFor } from '../support/wait.ts';
+import { clientOf } from '../../harness/sdk/client/support.ts';
+import { ROOT, textOf } from '../../harness/manual/pages.ts';
+import { findBlock } from '../../harness/manual/production-machine.ts';
+import { assertRejected, backUp, newBackupPath } from '../../harness/backup/support.ts';
+import { CommandRun, runCommand } from '../../harness/support/command.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
+import { type HasUrl, health, mustAppend, put } from '../../harness/support/http/client.ts';
+import { startCluster } from '../../harness/support/nodes/local.ts';
+import { processes } from '../../harness/support/nodes/processes.ts';
+import { commandOf, programOf } from '../../harness/support/runtime.ts';
+import { waitFor } from '../../harness/support/wait.ts';
 import {
   daysLater,
   type GatewayRun,
@@ -22,7 +22,7 @@ import {
   senderTo,
   startGateway,
   stopGateway,
-} from './gateway.ts';
+} from '../../harness/streams/gateway.ts';
 
 const GARBAGE = ['--garbage-bytes', '100000'];
 /** Runs before each command of the page's script. With `DAMAGE`, it damages the backup before `verify`. */

@@ -5,10 +5,10 @@
  */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { clientOf } from '../client/support.ts';
-import { CommandRun } from '../support/command.ts';
-import { processes } from '../support/nodes/processes.ts';
-import { startGateway } from './gateway.ts';
+import { clientOf } from '../../harness/sdk/client/support.ts';
+import { CommandRun } from '../../harness/support/command.ts';
+import { processes } from '../../harness/support/nodes/processes.ts';
+import { startGateway } from '../../harness/streams/gateway.ts';
 
 /** The suite's version is pinned. Its six subscription tests are skipped. */
 const TESTS = 332;

@@ -2,15 +2,15 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ProblemError } from '../../src/client.ts';
-import { clientOf } from '../client/support.ts';
-import { newDirectory } from '../support/directory.ts';
-import { health, mustAppend } from '../support/http/client.ts';
-import { startCluster, startMembers } from '../support/nodes/local.ts';
-import { freePort } from '../support/nodes/port.ts';
-import { processes } from '../support/nodes/processes.ts';
-import { range } from '../support/range.ts';
-import { waitFor } from '../support/wait.ts';
-import { senderTo, startGateway, untilLogged } from './gateway.ts';
+import { clientOf } from '../../harness/sdk/client/support.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
+import { health, mustAppend } from '../../harness/support/http/client.ts';
+import { startCluster, startMembers } from '../../harness/support/nodes/local.ts';
+import { freePort } from '../../harness/support/nodes/port.ts';
+import { processes } from '../../harness/support/nodes/processes.ts';
+import { range } from '../../harness/support/range.ts';
+import { waitFor } from '../../harness/support/wait.ts';
+import { senderTo, startGateway, untilLogged } from '../../harness/streams/gateway.ts';
 
 const KIB = 1024;
 

@@ -4,14 +4,14 @@ import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
 import { describe, it } from 'node:test';
 import { DurableStream, IdempotentProducer, stream } from '@durable-streams/client';
-import { clientOf } from '../client/support.ts';
-import { messages, mustAppend } from '../support/http/client.ts';
-import { openRaw } from '../support/http/raw.ts';
-import { startCluster, startMaster, startMembers } from '../support/nodes/local.ts';
-import { freePort } from '../support/nodes/port.ts';
-import { range } from '../support/range.ts';
-import { waitFor } from '../support/wait.ts';
-import { runStreams, startGateway, untilLogged } from './gateway.ts';
+import { clientOf } from '../../harness/sdk/client/support.ts';
+import { messages, mustAppend } from '../../harness/support/http/client.ts';
+import { openRaw } from '../../harness/support/http/raw.ts';
+import { startCluster, startMaster, startMembers } from '../../harness/support/nodes/local.ts';
+import { freePort } from '../../harness/support/nodes/port.ts';
+import { range } from '../../harness/support/range.ts';
+import { waitFor } from '../../harness/support/wait.ts';
+import { runStreams, startGateway, untilLogged } from '../../harness/streams/gateway.ts';
 
 const TEXT = { 'content-type': 'text/plain' };
 const put = (url: string, body = '', headers = {}) =>

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
-import { runIn } from '../deploy/shop.ts';
-import { ROOT, textOf } from '../docs/pages.ts';
-import { CommandRun } from '../support/command.ts';
-import { newDirectory } from '../support/directory.ts';
-import { startCluster } from '../support/nodes/local.ts';
-import { startGateway } from './gateway.ts';
+import { runIn } from '../../harness/deploy/shop.ts';
+import { ROOT, textOf } from '../../harness/manual/pages.ts';
+import { CommandRun } from '../../harness/support/command.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
+import { startCluster } from '../../harness/support/nodes/local.ts';
+import { startGateway } from '../../harness/streams/gateway.ts';
 import { LOSSES, startLossyProxy } from './official-proxy.ts';
 
 const APP = 'test/streams/official-app';

@@ -5,10 +5,10 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
-import { readSection, textOf } from '../docs/pages.ts';
-import { findBlock, PAGE } from '../docs/production-machine.ts';
-import { missingHistory, releasedText } from '../releases/history.ts';
-import { waitFor } from '../support/wait.ts';
+import { readSection, textOf } from '../../harness/manual/pages.ts';
+import { findBlock, PAGE } from '../../harness/manual/production-machine.ts';
+import { missingHistory, releasedText } from '../../harness/releases/history.ts';
+import { waitFor } from '../../harness/support/wait.ts';
 import { Container, ENV_FILE, findObstacle, prepareDocker, removeContainers } from './container.ts';
 
 const EXIT_SKIPPED = 77;

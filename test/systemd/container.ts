@@ -4,11 +4,11 @@ import { spawn, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
-import { packedTarball } from '../deploy/tarball.ts';
-import { textOf } from '../docs/pages.ts';
-import { findBlock } from '../docs/production-machine.ts';
-import type { Ended } from '../support/command.ts';
-import { waitFor } from '../support/wait.ts';
+import { packedTarball } from '../../harness/deploy/tarball.ts';
+import { textOf } from '../../harness/manual/pages.ts';
+import { findBlock } from '../../harness/manual/production-machine.ts';
+import type { Ended } from '../../harness/support/command.ts';
+import { waitFor } from '../../harness/support/wait.ts';
 
 /** The name of the image, which stays as a cache for the next run. */
 const IMAGE = 'replicated-log-systemd-check';

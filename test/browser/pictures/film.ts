@@ -3,12 +3,12 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import type { TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { newDirectory } from '../../support/directory.ts';
-import { mustAppend } from '../../support/http/client.ts';
-import { type Member, type Members, processes } from '../../support/nodes/processes.ts';
-import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
-import { launch } from '../browser.ts';
-import { type LogPage, logPage } from '../page.ts';
+import { newDirectory } from '../../../harness/support/directory.ts';
+import { mustAppend } from '../../../harness/support/http/client.ts';
+import { type Member, type Members, processes } from '../../../harness/support/nodes/processes.ts';
+import { SHORT_ELECTION_TIMEOUT } from '../../../harness/support/nodes/timeouts.ts';
+import { launch } from '../../../harness/ui/browser/browser.ts';
+import { type LogPage, logPage } from '../../../harness/ui/browser/page.ts';
 
 /** An ffmpeg filter that reduces the colours to a palette, because the package contains the pictures. */
 export function paletteFilter(colours: number): string {

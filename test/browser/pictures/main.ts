@@ -5,12 +5,12 @@
 import { execFileSync } from 'node:child_process';
 import { after, it } from 'node:test';
 import type { BrowserContextOptions } from 'playwright-core';
-import { mustAppend, setFaults } from '../../support/http/client.ts';
-import { type NodeProcess, processes } from '../../support/nodes/processes.ts';
-import type { Cluster } from '../../support/nodes/starters.ts';
-import { range } from '../../support/range.ts';
-import { launch, quit, skip } from '../browser.ts';
-import { type LogPage, logPage } from '../page.ts';
+import { mustAppend, setFaults } from '../../../harness/support/http/client.ts';
+import { type NodeProcess, processes } from '../../../harness/support/nodes/processes.ts';
+import type { Cluster } from '../../../harness/support/nodes/starters.ts';
+import { range } from '../../../harness/support/range.ts';
+import { launch, quit, skip } from '../../../harness/ui/browser/browser.ts';
+import { type LogPage, logPage } from '../../../harness/ui/browser/page.ts';
 import { shopEvents } from '../shop.ts';
 import { film, paletteFilter } from './film.ts';
 import { openShop } from './shop-traffic.ts';

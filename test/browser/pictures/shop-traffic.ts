@@ -1,8 +1,8 @@
 /** Runs a shop on a cluster, so that its consumers show each state and the charts have a history. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { mustAppend, post, put } from '../../support/http/client.ts';
-import type { NodeProcess } from '../../support/nodes/processes.ts';
-import { range } from '../../support/range.ts';
+import { mustAppend, post, put } from '../../../harness/support/http/client.ts';
+import type { NodeProcess } from '../../../harness/support/nodes/processes.ts';
+import { range } from '../../../harness/support/range.ts';
 import { shopEvents } from '../shop.ts';
 
 const CONSUMERS = {

@@ -1,7 +1,7 @@
 /** Handcrafted histories, each with the violations that the checker must report. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Mode } from '../clusters/cluster-kinds.ts';
+import type { Mode } from '../../../harness/chaos/clusters/cluster-kinds.ts';
 import {
   type Append,
   acknowledgedUpTo,
@@ -11,8 +11,8 @@ import {
   type Receipt,
   type TailEvent,
   TRIMMED,
-} from '../history.ts';
-import { check, coverage } from './checker.ts';
+} from '../../../harness/chaos/history.ts';
+import { check, coverage } from '../../../harness/chaos/rules/checker.ts';
 
 type Reset = { readonly reset: number; readonly reason?: 'cut' | 'other-log' | 'trimmed' };
 

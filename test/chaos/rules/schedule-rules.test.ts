@@ -1,5 +1,5 @@
 /** Handcrafted histories with delays, snoozes and pauses, and the violations that the checker must report. */
-import { LONG_MS, rule, run } from './consumer-history.ts';
+import { LONG_MS, rule, run } from '../../../harness/chaos/rules/consumer-history.ts';
 
 const delayed = () => run({ delayMs: 1000 });
 const delivered = () => run().finish(1).deliver(2);

@@ -7,8 +7,8 @@ import {
   type FilteredRead,
   type History,
   type TaggedEntry,
-} from '../history.ts';
-import { check } from './checker.ts';
+} from '../../../harness/chaos/history.ts';
+import { check } from '../../../harness/chaos/rules/checker.ts';
 
 const A1 = { seq: 1, text: 'a1', tags: ['a'] };
 const B = { seq: 2, text: 'b', tags: ['b'] };

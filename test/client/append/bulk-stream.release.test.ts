@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import type { IncomingMessage } from 'node:http';
 import { describe, it } from 'node:test';
-import { FaultyProxy } from '../../chaos/clusters/proxy.ts';
-import { messages } from '../../support/http/client.ts';
-import { startProxy } from '../../support/http/http-proxy.ts';
-import { startCluster } from '../../support/nodes/local.ts';
-import { processes } from '../../support/nodes/processes.ts';
-import { range } from '../../support/range.ts';
-import { waitFor } from '../../support/wait.ts';
-import { clientOf, disableStreamBackoff } from '../support.ts';
+import { FaultyProxy } from '../../../harness/chaos/clusters/proxy.ts';
+import { messages } from '../../../harness/support/http/client.ts';
+import { startProxy } from '../../../harness/support/http/http-proxy.ts';
+import { startCluster } from '../../../harness/support/nodes/local.ts';
+import { processes } from '../../../harness/support/nodes/processes.ts';
+import { range } from '../../../harness/support/range.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
+import { clientOf, disableStreamBackoff } from '../../../harness/sdk/client/support.ts';
 
 const MESSAGES = range(1, 200).map((n) => `m${n}`);
 

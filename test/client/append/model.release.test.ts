@@ -15,14 +15,14 @@ import {
   type Receipt,
   type ReplicatedLogClient,
 } from '../../../src/client.ts';
-import { Dice, seeds } from '../../lib/support.ts';
-import { type HasUrl, messages, setFaults } from '../../support/http/client.ts';
-import { startCluster } from '../../support/nodes/local.ts';
-import { processes } from '../../support/nodes/processes.ts';
-import { range } from '../../support/range.ts';
-import { DEADLINE_MS } from '../../support/wait.ts';
-import { type Fault, type ProxyRules, startLossyProxy } from '../lossy-proxy.ts';
-import { clientOf } from '../support.ts';
+import { Dice, seeds } from '../../../harness/server/support.ts';
+import { type HasUrl, messages, setFaults } from '../../../harness/support/http/client.ts';
+import { startCluster } from '../../../harness/support/nodes/local.ts';
+import { processes } from '../../../harness/support/nodes/processes.ts';
+import { range } from '../../../harness/support/range.ts';
+import { DEADLINE_MS } from '../../../harness/support/wait.ts';
+import { type Fault, type ProxyRules, startLossyProxy } from '../../../harness/sdk/client/lossy-proxy.ts';
+import { clientOf } from '../../../harness/sdk/client/support.ts';
 
 const { SEED, SEEDS } = process.env;
 

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import type { ProblemError, Retry } from '../../../src/client.ts';
-import { append, health, messages } from '../../support/http/client.ts';
-import { startDegraded, startMaster } from '../../support/nodes/local.ts';
-import { range } from '../../support/range.ts';
-import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
-import { type Fault, startLossyProxy } from '../lossy-proxy.ts';
+import { append, health, messages } from '../../../harness/support/http/client.ts';
+import { startDegraded, startMaster } from '../../../harness/support/nodes/local.ts';
+import { range } from '../../../harness/support/range.ts';
+import { DEADLINE_MS, waitFor } from '../../../harness/support/wait.ts';
+import { type Fault, startLossyProxy } from '../../../harness/sdk/client/lossy-proxy.ts';
 import {
   accept,
   clientOf,
@@ -16,7 +16,7 @@ import {
   json,
   RECEIPT,
   rejectWith,
-} from '../support.ts';
+} from '../../../harness/sdk/client/support.ts';
 
 const reset: Handler = (res) => res.destroy();
 const pending: Handler = (res) => json(res, 202, { ...RECEIPT, w: 2, pending: ['s1'] });

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { describe, it, type TestContext } from 'node:test';
 import type { ConsumeOptions, Handler } from '../../../src/client.ts';
-import { waitFor } from '../../support/wait.ts';
-import { deliver, scriptedNode } from './fake-node.ts';
-import { startWorker } from './support.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
+import { deliver, scriptedNode } from '../../../harness/sdk/client/consume/fake-node.ts';
+import { startWorker } from '../../../harness/sdk/client/consume/support.ts';
 
 const tenant = new AsyncLocalStorage<string>();
 

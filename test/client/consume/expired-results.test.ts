@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import type { AppendOptions } from '../../../src/client.ts';
-import { startElected, startMaster } from '../../support/nodes/local.ts';
-import { range } from '../../support/range.ts';
-import { clientOf } from '../support.ts';
-import { gate, startWorker } from './support.ts';
+import { startElected, startMaster } from '../../../harness/support/nodes/local.ts';
+import { range } from '../../../harness/support/range.ts';
+import { clientOf } from '../../../harness/sdk/client/support.ts';
+import { gate, startWorker } from '../../../harness/sdk/client/consume/support.ts';
 
 const JOBS = { tags: ['job'] };
 const RESULT = { message: 'done', tags: ['result'] };

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { Snooze } from '../../../src/client.ts';
-import { deliver, scriptedNode } from './fake-node.ts';
-import { gate, startWorker } from './support.ts';
+import { deliver, scriptedNode } from '../../../harness/sdk/client/consume/fake-node.ts';
+import { gate, startWorker } from '../../../harness/sdk/client/consume/support.ts';
 
 it('a worker gets a snoozed message again while the timers are faked', async (t) => {
   const node = await scriptedNode(t, {

@@ -10,11 +10,11 @@ import type {
   HandlerContext,
   ReplicatedLogClient,
 } from '../../../src/client.ts';
-import { NEVER_MS } from '../../support/time.ts';
-import { waitFor } from '../../support/wait.ts';
-import { json } from '../support.ts';
-import { deliver, INFO, scriptedNode } from './fake-node.ts';
-import { gate, mockPauses } from './support.ts';
+import { NEVER_MS } from '../../../harness/support/time.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
+import { json } from '../../../harness/sdk/client/support.ts';
+import { deliver, INFO, scriptedNode } from '../../../harness/sdk/client/consume/fake-node.ts';
+import { gate, mockPauses } from '../../../harness/sdk/client/consume/support.ts';
 
 const UNLIMITED = { handlerTimeoutMs: Number.POSITIVE_INFINITY };
 

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { type MessageState, TrimmedError } from '../../../src/client.ts';
-import { startCluster, startMaster } from '../../support/nodes/local.ts';
-import { clientOf, fakeNode, json, problem } from '../support.ts';
-import { createStuckConsumer } from './stuck-consumer.ts';
+import { startCluster, startMaster } from '../../../harness/support/nodes/local.ts';
+import { clientOf, fakeNode, json, problem } from '../../../harness/sdk/client/support.ts';
+import { createStuckConsumer } from '../../../harness/sdk/client/consume/stuck-consumer.ts';
 
 async function start(t: TestContext) {
   const client = clientOf([await startMaster(t, [])], { signal: t.signal, onRetry() {} });

@@ -7,9 +7,9 @@ import { runInNewContext } from 'node:vm';
 import { build } from 'esbuild';
 import { type Handler, PermanentError, Snooze } from '../../../src/client.ts';
 import { DELAY_MS_MAX } from '../../../src/lib/protocol/consumers/limits.ts';
-import { waitFor } from '../../support/wait.ts';
-import { deliver, scriptedNode } from './fake-node.ts';
-import { gate, startWorker } from './support.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
+import { deliver, scriptedNode } from '../../../harness/sdk/client/consume/fake-node.ts';
+import { gate, startWorker } from '../../../harness/sdk/client/consume/support.ts';
 
 const SNOOZED = { snooze: [{ id: 'c.1.1', retryMs: 500 }], errors: [] };
 

@@ -5,13 +5,13 @@ import { describe, it, type TestContext } from 'node:test';
 import type { ReplicatedLogClient } from '../../../src/client.ts';
 import { BulkStream } from '../../../src/lib/sdk/client/line-stream/bulk-stream.ts';
 import { PULL_RESULT_BYTES_MAX } from '../../../src/lib/server/api/limits.ts';
-import { startProxy } from '../../support/http/http-proxy.ts';
-import { startCluster } from '../../support/nodes/local.ts';
-import { processes } from '../../support/nodes/processes.ts';
-import { range } from '../../support/range.ts';
-import { waitFor } from '../../support/wait.ts';
-import { clientOf, disableStreamBackoff, seqsOf, validateResponses } from '../support.ts';
-import { gate, mockPauses, startWorker } from './support.ts';
+import { startProxy } from '../../../harness/support/http/http-proxy.ts';
+import { startCluster } from '../../../harness/support/nodes/local.ts';
+import { processes } from '../../../harness/support/nodes/processes.ts';
+import { range } from '../../../harness/support/range.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
+import { clientOf, disableStreamBackoff, seqsOf, validateResponses } from '../../../harness/sdk/client/support.ts';
+import { gate, mockPauses, startWorker } from '../../../harness/sdk/client/consume/support.ts';
 
 validateResponses();
 

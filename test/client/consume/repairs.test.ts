@@ -1,13 +1,13 @@
 /** Pending messages, replays and new filters with the JavaScript client, and what its workers do meanwhile. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { missingHistory } from '../../releases/history.ts';
-import { startMaster } from '../../support/nodes/local.ts';
-import { OldRelease } from '../../support/nodes/old-release.ts';
-import { waitFor } from '../../support/wait.ts';
-import { clientOf, fakeNode, json } from '../support.ts';
-import { createStuckConsumer, listStates, STUCK } from './stuck-consumer.ts';
-import { gate, startWorker } from './support.ts';
+import { missingHistory } from '../../../harness/releases/history.ts';
+import { startMaster } from '../../../harness/support/nodes/local.ts';
+import { OldRelease } from '../../../harness/support/nodes/old-release.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
+import { clientOf, fakeNode, json } from '../../../harness/sdk/client/support.ts';
+import { createStuckConsumer, listStates, STUCK } from '../../../harness/sdk/client/consume/stuck-consumer.ts';
+import { gate, startWorker } from '../../../harness/sdk/client/consume/support.ts';
 
 async function start(t: TestContext) {
   const client = clientOf([await startMaster(t, [])], { signal: t.signal, onRetry() {} });

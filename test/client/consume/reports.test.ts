@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { PendingSettlements } from '../../../src/lib/sdk/client/consume/pending-settlements.ts';
 import { PullStream } from '../../../src/lib/sdk/client/consume/pull-stream.ts';
-import { waitFor } from '../../support/wait.ts';
-import { fakeNode, json } from '../support.ts';
-import { INFO, scriptedNode } from './fake-node.ts';
-import { startWorker } from './support.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
+import { fakeNode, json } from '../../../harness/sdk/client/support.ts';
+import { INFO, scriptedNode } from '../../../harness/sdk/client/consume/fake-node.ts';
+import { startWorker } from '../../../harness/sdk/client/consume/support.ts';
 
 const EMPTY = { messages: [], expired: [] };
 

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { setImmediate, setTimeout } from 'node:timers/promises';
 import type { Delivery } from '../../../src/client.ts';
-import { startMaster } from '../../support/nodes/local.ts';
-import { waitFor } from '../../support/wait.ts';
-import { clientOf } from '../support.ts';
-import { startWorker } from './support.ts';
+import { startMaster } from '../../../harness/support/nodes/local.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
+import { clientOf } from '../../../harness/sdk/client/support.ts';
+import { startWorker } from '../../../harness/sdk/client/consume/support.ts';
 
 const KEYS = 20;
 const JOBS = 200;

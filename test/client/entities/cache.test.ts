@@ -2,16 +2,16 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { EventLog } from '../../../src/events.ts';
-import { copyDirectory } from '../../processes/backup/support.ts';
-import { newDirectory } from '../../support/directory.ts';
-import { startProxy } from '../../support/http/http-proxy.ts';
-import { newDiskCluster, startElected, startRecovered } from '../../support/nodes/local.ts';
-import { range } from '../../support/range.ts';
-import { NEVER_MS } from '../../support/time.ts';
-import { DEADLINE_MS } from '../../support/wait.ts';
-import { listReadStarts } from '../decide/support.ts';
-import { drain } from '../events/support.ts';
-import { clientOf, collected, rejectWith } from '../support.ts';
+import { copyDirectory } from '../../../harness/backup/support.ts';
+import { newDirectory } from '../../../harness/support/directory.ts';
+import { startProxy } from '../../../harness/support/http/http-proxy.ts';
+import { newDiskCluster, startElected, startRecovered } from '../../../harness/support/nodes/local.ts';
+import { range } from '../../../harness/support/range.ts';
+import { NEVER_MS } from '../../../harness/support/time.ts';
+import { DEADLINE_MS } from '../../../harness/support/wait.ts';
+import { listReadStarts } from '../../../harness/sdk/client/decide/support.ts';
+import { drain } from '../../../harness/sdk/events/support.ts';
+import { clientOf, collected, rejectWith } from '../../../harness/sdk/client/support.ts';
 import {
   change,
   charge,
@@ -20,7 +20,7 @@ import {
   openWallets,
   setUp,
   WALLET,
-} from './support.ts';
+} from '../../../harness/sdk/entities/support.ts';
 
 const LONG_HISTORY = range(1, 2500).map(() => change(1));
 

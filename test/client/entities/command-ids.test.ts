@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { it } from 'node:test';
 import { buildSync } from 'esbuild';
-import { ROOT } from '../../docs/pages.ts';
-import { range } from '../../support/range.ts';
-import { recordWarnings } from '../decide/support.ts';
-import { collected } from '../support.ts';
-import { change, charge, listOutcomes, move, openWallets, setUp } from './support.ts';
+import { ROOT } from '../../../harness/manual/pages.ts';
+import { range } from '../../../harness/support/range.ts';
+import { recordWarnings } from '../../../harness/sdk/client/decide/support.ts';
+import { collected } from '../../../harness/sdk/client/support.ts';
+import { change, charge, listOutcomes, move, openWallets, setUp } from '../../../harness/sdk/entities/support.ts';
 
 const commandId = 'c1';
 const hashText = (text: string) =>

@@ -5,13 +5,13 @@ import { describe, it } from 'node:test';
 import * as openTelemetry from '@opentelemetry/api';
 import { z } from 'zod';
 import { EventLog, event } from '../../../src/events.ts';
-import { setFaults } from '../../support/http/client.ts';
-import { range } from '../../support/range.ts';
-import { NEVER_MS } from '../../support/time.ts';
-import { waitFor } from '../../support/wait.ts';
-import { listAncestors, recordSpans } from '../events/spans.ts';
-import { MASTER_KINDS, startWithLag } from '../layouts.ts';
-import { clientOf, fakeNode } from '../support.ts';
+import { setFaults } from '../../../harness/support/http/client.ts';
+import { range } from '../../../harness/support/range.ts';
+import { NEVER_MS } from '../../../harness/support/time.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
+import { listAncestors, recordSpans } from '../../../harness/sdk/events/spans.ts';
+import { MASTER_KINDS, startWithLag } from '../../../harness/sdk/client/layouts.ts';
+import { clientOf, fakeNode } from '../../../harness/sdk/client/support.ts';
 import {
   change,
   charge,
@@ -21,7 +21,7 @@ import {
   openWallets,
   setUp,
   WALLET,
-} from './support.ts';
+} from '../../../harness/sdk/entities/support.ts';
 
 describe('a command', () => {
   it('gets the state and the version, and resolves with its seqs', async (t) => {

@@ -4,8 +4,8 @@ import { describe, it } from 'node:test';
 import type { ReplicatedLogClient } from '../../../src/client.ts';
 import { buildIdTag } from '../../../src/lib/sdk/events/entities/command-tags.ts';
 import { SEEN_IDS_BYTES_MAX, SeenIds } from '../../../src/lib/sdk/events/entities/seen-ids.ts';
-import { range } from '../../support/range.ts';
-import { change, charge, openWallets, setUp } from './support.ts';
+import { range } from '../../../harness/support/range.ts';
+import { change, charge, openWallets, setUp } from '../../../harness/sdk/entities/support.ts';
 
 const DUPLICATE = { seq: 2, count: 1, isDuplicate: true };
 const buildTag = (id: unknown) => buildIdTag(['wallet:a'], `${id}`) as string;

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { z } from 'zod';
 import { EventLog, event } from '../../../src/events.ts';
-import { startRecovered } from '../../support/nodes/local.ts';
-import { range } from '../../support/range.ts';
-import { clientOf } from '../support.ts';
+import { startRecovered } from '../../../harness/support/nodes/local.ts';
+import { range } from '../../../harness/support/range.ts';
+import { clientOf } from '../../../harness/sdk/client/support.ts';
 
 interface Review {
   notes: string[];

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { Snooze } from '../../../src/client.ts';
-import { range } from '../../support/range.ts';
-import { collected, seqsOf } from '../support.ts';
-import { drain, listEvents, MAILED, PAID, PLACED, setUp } from './support.ts';
+import { range } from '../../../harness/support/range.ts';
+import { collected, seqsOf } from '../../../harness/sdk/client/support.ts';
+import { drain, listEvents, MAILED, PAID, PLACED, setUp } from '../../../harness/sdk/events/support.ts';
 
 const INVALID = [
   'secret',

@@ -2,7 +2,7 @@
 import type { TestContext } from 'node:test';
 import type { ConsumeOptions } from '../../../src/client.ts';
 import type { EventLogOptions, FailedJob, JobHandlers } from '../../../src/events.ts';
-import { type DEFINITIONS, drain, listEvents, PAID, setUp } from './support.ts';
+import { type DEFINITIONS, drain, listEvents, PAID, setUp } from '../../../harness/sdk/events/support.ts';
 
 export type Handlers = JobHandlers<typeof DEFINITIONS>;
 export type Failed = FailedJob<typeof DEFINITIONS>;

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { Snooze } from '../../../src/client.ts';
 import { EventLog } from '../../../src/events.ts';
-import { missingHistory as skip } from '../../releases/history.ts';
-import { importLibraries } from '../../releases/libraries.ts';
-import { waitFor } from '../../support/wait.ts';
-import { gate } from '../consume/support.ts';
-import { QUICK } from '../support.ts';
+import { missingHistory as skip } from '../../../harness/releases/history.ts';
+import { importLibraries } from '../../../harness/releases/libraries.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
+import { gate } from '../../../harness/sdk/client/consume/support.ts';
+import { QUICK } from '../../../harness/sdk/client/support.ts';
 import {
   decline,
   FAILED,
@@ -16,7 +16,7 @@ import {
   setUpJob,
   UNREPORTED,
 } from './final-failure-support.ts';
-import { DEFINITIONS, drain, PAID } from './support.ts';
+import { DEFINITIONS, drain, PAID } from '../../../harness/sdk/events/support.ts';
 
 async function setUpVersions(t: TestContext) {
   const { client, events } = await importLibraries('0.7.0');

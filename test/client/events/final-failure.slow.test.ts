@@ -5,8 +5,8 @@ import { it } from 'node:test';
 import * as openTelemetry from '@opentelemetry/api';
 import { PermanentError, Snooze } from '../../../src/client.ts';
 import { InvalidEventError } from '../../../src/events.ts';
-import { waitFor } from '../../support/wait.ts';
-import { gate, mockPauses } from '../consume/support.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
+import { gate, mockPauses } from '../../../harness/sdk/client/consume/support.ts';
 import {
   decline,
   FAILED,
@@ -16,8 +16,8 @@ import {
   setUpJob,
   UNREPORTED,
 } from './final-failure-support.ts';
-import { listAncestors, recordSpans } from './spans.ts';
-import { drain, MAILED, PAID, PLACED } from './support.ts';
+import { listAncestors, recordSpans } from '../../../harness/sdk/events/spans.ts';
+import { drain, MAILED, PAID, PLACED } from '../../../harness/sdk/events/support.ts';
 
 const HOUR_MS = 3_600_000;
 const hang = () => new Promise(() => {});

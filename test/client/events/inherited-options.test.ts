@@ -1,7 +1,7 @@
 /** Like the client, `EventLog` accepts options that a spread would drop. Its workers warn of them instead. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { drain, PAID, PLACED, setUp } from './support.ts';
+import { drain, PAID, PLACED, setUp } from '../../../harness/sdk/events/support.ts';
 
 it('an append has the condition that a getter of its options returns', async (t) => {
   const { events } = await setUp(t);

@@ -4,7 +4,7 @@ import { it, type TestContext } from 'node:test';
 import { PermanentError, Snooze } from '../../../src/client.ts';
 import { OPEN_MAX } from '../../../src/lib/protocol/consumers/limits.ts';
 import { MissingHandlers } from '../../../src/lib/sdk/events/missing-handlers.ts';
-import { range } from '../../support/range.ts';
+import { range } from '../../../harness/support/range.ts';
 
 const WEEK = 7 * 24 * 60;
 

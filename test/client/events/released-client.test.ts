@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { ReplicatedLogClient, Snooze } from '../../../src/client.ts';
 import { EventLog, InvalidEventError, type Job } from '../../../src/events.ts';
-import { missingHistory as skip } from '../../releases/history.ts';
-import { importLibraries } from '../../releases/libraries.ts';
-import { QUICK } from '../support.ts';
-import { HOURLY, startSchedule, stopClock, timeAt, waitForTick } from './schedule-support.ts';
-import { DEFINITIONS, drain, listEvents, MAILED, PAID, setUp } from './support.ts';
+import { missingHistory as skip } from '../../../harness/releases/history.ts';
+import { importLibraries } from '../../../harness/releases/libraries.ts';
+import { QUICK } from '../../../harness/sdk/client/support.ts';
+import { HOURLY, startSchedule, stopClock, timeAt, waitForTick } from '../../../harness/sdk/events/schedule-support.ts';
+import { DEFINITIONS, drain, listEvents, MAILED, PAID, setUp } from '../../../harness/sdk/events/support.ts';
 
 type PaidJob = Job<typeof DEFINITIONS, 'paid'>;
 

@@ -4,7 +4,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { type } from 'arktype';
 import { z } from 'zod';
 import { type EventDefinition, EventLog, event } from '../../../src/events.ts';
-import { drain, listEvents, setUp } from './support.ts';
+import { drain, listEvents, setUp } from '../../../harness/sdk/events/support.ts';
 
 const FIELDS = {
   order: z.string(),

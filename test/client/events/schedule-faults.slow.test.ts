@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { NoAnswerError, ProblemError, type ReplicatedLogClient } from '../../../src/client.ts';
 import { EventLog } from '../../../src/events.ts';
-import { newDiskCluster, startMaster } from '../../support/nodes/local.ts';
-import { waitFor } from '../../support/wait.ts';
-import { clientOf } from '../support.ts';
+import { newDiskCluster, startMaster } from '../../../harness/support/nodes/local.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
+import { clientOf } from '../../../harness/sdk/client/support.ts';
 import {
   appendTick,
   buildTick,
@@ -19,7 +19,7 @@ import {
   TICKS,
   timeAt,
   waitForTick,
-} from './schedule-support.ts';
+} from '../../../harness/sdk/events/schedule-support.ts';
 
 it('warns once during an outage, and then appends only the latest tick', async (t) => {
   const setClock = stopClock(t, timeAt('00:30'));

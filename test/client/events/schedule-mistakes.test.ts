@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { EventLog, type ScheduleOptions } from '../../../src/events.ts';
-import { startMaster } from '../../support/nodes/local.ts';
-import { range } from '../../support/range.ts';
-import { waitFor } from '../../support/wait.ts';
-import { clientOf } from '../support.ts';
+import { startMaster } from '../../../harness/support/nodes/local.ts';
+import { range } from '../../../harness/support/range.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
+import { clientOf } from '../../../harness/sdk/client/support.ts';
 import {
   appendTick,
   buildTick,
@@ -19,7 +19,7 @@ import {
   TICKS,
   timeAt,
   waitForTick,
-} from './schedule-support.ts';
+} from '../../../harness/sdk/events/schedule-support.ts';
 
 const findNextHour = (after: Date | number) =>
   new Date((Math.floor(+after / HOUR_MS) + 1) * HOUR_MS);

@@ -4,8 +4,8 @@ import { it } from 'node:test';
 import { ConflictError, NoAnswerError } from '../../../src/client.ts';
 import { EventLog } from '../../../src/events.ts';
 import { seededRandom } from '../../../src/lib/server/runtime/random.ts';
-import { range } from '../../support/range.ts';
-import { buildTick, TICKS } from './schedule-support.ts';
+import { range } from '../../../harness/support/range.ts';
+import { buildTick, TICKS } from '../../../harness/sdk/events/schedule-support.ts';
 
 const SEEDS = range(1, 30);
 const RETAIN_MS = 40_000;

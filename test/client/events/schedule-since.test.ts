@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { NoAnswerError } from '../../../src/client.ts';
 import type { ScheduleOptions } from '../../../src/events.ts';
-import { waitFor } from '../../support/wait.ts';
-import { startNodes } from '../layouts.ts';
-import { clientOf } from '../support.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
+import { startNodes } from '../../../harness/sdk/client/layouts.ts';
+import { clientOf } from '../../../harness/sdk/client/support.ts';
 import {
   appendTick,
   HOUR_MS,
@@ -17,7 +17,7 @@ import {
   stopClock,
   timeAt,
   waitForTick,
-} from './schedule-support.ts';
+} from '../../../harness/sdk/events/schedule-support.ts';
 
 const since = new Date(timeAt('00:00'));
 

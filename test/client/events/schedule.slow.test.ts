@@ -5,9 +5,9 @@ import * as openTelemetry from '@opentelemetry/api';
 import { Cron } from 'croner';
 import { NoAnswerError } from '../../../src/client.ts';
 import { EventLog, InvalidEventError, type ScheduleOptions } from '../../../src/events.ts';
-import { range } from '../../support/range.ts';
-import { waitFor } from '../../support/wait.ts';
-import { collected, fakeNode } from '../support.ts';
+import { range } from '../../../harness/support/range.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
+import { collected, fakeNode } from '../../../harness/sdk/client/support.ts';
 import {
   appendTick,
   buildTick,
@@ -19,8 +19,8 @@ import {
   TICKS,
   timeAt,
   waitForTick,
-} from './schedule-support.ts';
-import { listAncestors, recordSpans } from './spans.ts';
+} from '../../../harness/sdk/events/schedule-support.ts';
+import { listAncestors, recordSpans } from '../../../harness/sdk/events/spans.ts';
 
 const listHours = (from: number, to: number) =>
   range(from, to).map((hour) => timeAt(`${String(hour).padStart(2, '0')}:00`));

@@ -4,8 +4,8 @@ import { it, type TestContext } from 'node:test';
 import * as openTelemetry from '@opentelemetry/api';
 import { Snooze } from '../../../src/client.ts';
 import { EventLog } from '../../../src/events.ts';
-import { listAncestors, recordSpans } from './spans.ts';
-import { DEFINITIONS, drain, listEvents, MAILED, PAID, PLACED, setUp } from './support.ts';
+import { listAncestors, recordSpans } from '../../../harness/sdk/events/spans.ts';
+import { DEFINITIONS, drain, listEvents, MAILED, PAID, PLACED, setUp } from '../../../harness/sdk/events/support.ts';
 
 const { context, trace, SpanKind, SpanStatusCode } = openTelemetry;
 const REMOTE = { traceId: 'a'.repeat(32), spanId: 'b'.repeat(16), traceFlags: 1 };

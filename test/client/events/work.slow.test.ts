@@ -13,10 +13,10 @@ import {
   type Job,
   type JobHandlers,
 } from '../../../src/events.ts';
-import { waitFor } from '../../support/wait.ts';
-import { collected, fakeNode } from '../support.ts';
-import { listAncestors, recordSpans } from './spans.ts';
-import { DEFINITIONS, drain, listEvents, MAILED, PAID, PLACED, setUp } from './support.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
+import { collected, fakeNode } from '../../../harness/sdk/client/support.ts';
+import { listAncestors, recordSpans } from '../../../harness/sdk/events/spans.ts';
+import { DEFINITIONS, drain, listEvents, MAILED, PAID, PLACED, setUp } from '../../../harness/sdk/events/support.ts';
 
 type Definitions = typeof DEFINITIONS;
 

@@ -5,11 +5,11 @@ import * as openTelemetry from '@opentelemetry/api';
 import { z } from 'zod';
 import type { AppendOptions, Receipt, ReplicatedLogClient } from '../../../src/client.ts';
 import { EventLog, event } from '../../../src/events.ts';
-import { startDegraded } from '../../support/nodes/local.ts';
-import { DEFINITIONS, PAID } from '../events/support.ts';
-import { skip } from '../python/support.ts';
-import { clientOf } from '../support.ts';
-import { createEvents, DEADLINE, startPython } from './support.ts';
+import { startDegraded } from '../../../harness/support/nodes/local.ts';
+import { DEFINITIONS, PAID } from '../../../harness/sdk/events/support.ts';
+import { skip } from '../../../harness/python/support.ts';
+import { clientOf } from '../../../harness/sdk/client/support.ts';
+import { createEvents, DEADLINE, startPython } from '../../../harness/sdk/client/options/support.ts';
 
 type Append = (options?: AppendOptions) => Promise<Receipt>;
 

@@ -9,13 +9,13 @@ import type {
   TailBatch,
   TailOptions,
 } from '../../../src/client.ts';
-import { setFaults } from '../../support/http/client.ts';
-import { startCluster } from '../../support/nodes/local.ts';
-import { range } from '../../support/range.ts';
-import { NEVER_MS } from '../../support/time.ts';
-import { PAID, setUp } from '../events/support.ts';
-import { clientOf, collected, disableHedging, fakeNode, rejectWith, seqsOf } from '../support.ts';
-import { createEvents, DEADLINE, markTime } from './support.ts';
+import { setFaults } from '../../../harness/support/http/client.ts';
+import { startCluster } from '../../../harness/support/nodes/local.ts';
+import { range } from '../../../harness/support/range.ts';
+import { NEVER_MS } from '../../../harness/support/time.ts';
+import { PAID, setUp } from '../../../harness/sdk/events/support.ts';
+import { clientOf, collected, disableHedging, fakeNode, rejectWith, seqsOf } from '../../../harness/sdk/client/support.ts';
+import { createEvents, DEADLINE, markTime } from '../../../harness/sdk/client/options/support.ts';
 
 type Call<Options, Result> = (log: ReplicatedLogClient, options: Options) => Result;
 

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import type { Entry, ReplayPreview } from '../../../src/client.ts';
-import { ConsumerAt } from '../../support/http/consumers.ts';
-import { startMaster } from '../../support/nodes/local.ts';
-import { NEVER_MS } from '../../support/time.ts';
-import { skip } from '../python/support.ts';
-import { clientOf, seqsOf } from '../support.ts';
-import { formatKeywords, markTime, startPython } from './support.ts';
+import { ConsumerAt } from '../../../harness/support/http/consumers.ts';
+import { startMaster } from '../../../harness/support/nodes/local.ts';
+import { NEVER_MS } from '../../../harness/support/time.ts';
+import { skip } from '../../../harness/python/support.ts';
+import { clientOf, seqsOf } from '../../../harness/sdk/client/support.ts';
+import { formatKeywords, markTime, startPython } from '../../../harness/sdk/client/options/support.ts';
 
 /** Replaced by a time between seqs 5 and 6. */
 const since = 'TIME';

@@ -9,13 +9,13 @@ import {
   pickSettings,
   type SettingName,
 } from '../../../src/lib/protocol/consumers/settings.ts';
-import { startMaster } from '../../support/nodes/local.ts';
-import { waitFor } from '../../support/wait.ts';
-import { deliver, INFO, scriptedNode } from '../consume/fake-node.ts';
-import { drain, PAID, setUp } from '../events/support.ts';
-import { skip } from '../python/support.ts';
-import { clientOf, json } from '../support.ts';
-import { createEvents, DEADLINE, formatKeywords, startPython } from './support.ts';
+import { startMaster } from '../../../harness/support/nodes/local.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
+import { deliver, INFO, scriptedNode } from '../../../harness/sdk/client/consume/fake-node.ts';
+import { drain, PAID, setUp } from '../../../harness/sdk/events/support.ts';
+import { skip } from '../../../harness/python/support.ts';
+import { clientOf, json } from '../../../harness/sdk/client/support.ts';
+import { createEvents, DEADLINE, formatKeywords, startPython } from '../../../harness/sdk/client/options/support.ts';
 
 type Worker = (
   log: ReplicatedLogClient,

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseAge } from '../../../src/lib/protocol/encoding/parse-time.ts';
-import { fakeNode, type Handler, inTurn, json, rejectWith } from '../support.ts';
-import { python, skip } from './support.ts';
+import { fakeNode, type Handler, inTurn, json, rejectWith } from '../../../harness/sdk/client/support.ts';
+import { python, skip } from '../../../harness/python/support.ts';
 
 /** Only a backoff advances the clock, by a minute. */
 const PRELUDE = `

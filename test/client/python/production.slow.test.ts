@@ -7,22 +7,22 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
-import { examplesOf } from '../../docs/examples.ts';
-import { ROOT, textOf } from '../../docs/pages.ts';
-import { listen } from '../../lib/server/http/listen.ts';
-import { CommandRun } from '../../support/command.ts';
-import { newDirectory } from '../../support/directory.ts';
-import { startRecovered } from '../../support/nodes/local.ts';
+import { examplesOf } from '../../../harness/manual/examples.ts';
+import { ROOT, textOf } from '../../../harness/manual/pages.ts';
+import { listen } from '../../../harness/server/http/listen.ts';
+import { CommandRun } from '../../../harness/support/command.ts';
+import { newDirectory } from '../../../harness/support/directory.ts';
+import { startRecovered } from '../../../harness/support/nodes/local.ts';
 import {
   type Postgres,
   runTool,
   skipWithoutPostgres,
   startPostgres,
-} from '../../support/postgres.ts';
-import { programOf } from '../../support/runtime.ts';
-import { waitFor } from '../../support/wait.ts';
-import { clientOf, fakeNode, json, problem } from '../support.ts';
-import { PYTHON } from './support.ts';
+} from '../../../harness/support/postgres.ts';
+import { programOf } from '../../../harness/support/runtime.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
+import { clientOf, fakeNode, json, problem } from '../../../harness/sdk/client/support.ts';
+import { PYTHON } from '../../../harness/python/support.ts';
 
 const APP_PYTHON = process.env.APP_PYTHON ?? PYTHON;
 const LIBRARIES = 'django, httpx, psycopg, pytest, sentry_sdk';

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import type { ReadOptions } from '../../../src/client.ts';
 import { EventLog, event } from '../../../src/events.ts';
-import { runCommand } from '../../support/command.ts';
-import { request } from '../../support/http/client.ts';
-import { range } from '../../support/range.ts';
-import { waitFor } from '../../support/wait.ts';
-import { startNodes } from '../layouts.ts';
-import { python, skip } from '../python/support.ts';
+import { runCommand } from '../../../harness/support/command.ts';
+import { request } from '../../../harness/support/http/client.ts';
+import { range } from '../../../harness/support/range.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
+import { startNodes } from '../../../harness/sdk/client/layouts.ts';
+import { python, skip } from '../../../harness/python/support.ts';
 import {
   clientOf,
   collected,
@@ -16,7 +16,7 @@ import {
   rejectWith,
   seqsOf,
   validateResponses,
-} from '../support.ts';
+} from '../../../harness/sdk/client/support.ts';
 
 validateResponses();
 

@@ -15,7 +15,7 @@ import {
   RecordedTail,
   rejectWith,
   seqsOf,
-} from '../support.ts';
+} from '../../../harness/sdk/client/support.ts';
 
 const RANGE = { from: 2, to: 3 };
 const POSITION = { 'log-length': 3, 'log-epoch': 1 };

@@ -4,10 +4,10 @@ import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
 import type { ReplicatedLogClient } from '../../../src/client.ts';
 import { HEDGE_MS } from '../../../src/lib/sdk/client/read/hedge.ts';
-import { FaultyProxy } from '../../chaos/clusters/proxy.ts';
-import { startRecovered } from '../../support/nodes/local.ts';
-import { NEVER_MS } from '../../support/time.ts';
-import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
+import { FaultyProxy } from '../../../harness/chaos/clusters/proxy.ts';
+import { startRecovered } from '../../../harness/support/nodes/local.ts';
+import { NEVER_MS } from '../../../harness/support/time.ts';
+import { DEADLINE_MS, waitFor } from '../../../harness/support/wait.ts';
 import {
   clientOf,
   collected,
@@ -16,7 +16,7 @@ import {
   RecordedTail,
   rejectWith,
   seqsOf,
-} from '../support.ts';
+} from '../../../harness/sdk/client/support.ts';
 
 const POSITION = { 'log-length': '1', 'log-epoch': '1', 'log-committed': '1' };
 const readConcern = 'linearizable';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
 import type { ReplicatedLogClient } from '../../../src/client.ts';
-import { DEADLINE_MS } from '../../support/wait.ts';
+import { DEADLINE_MS } from '../../../harness/support/wait.ts';
 import {
   clientOf,
   collected,
@@ -14,7 +14,7 @@ import {
   inTurn,
   json,
   rejectWith,
-} from '../support.ts';
+} from '../../../harness/sdk/client/support.ts';
 
 const readConcern = 'linearizable';
 const LOG = { 'log-length': '3', 'log-epoch': '1', 'log-committed': '2' };

@@ -4,9 +4,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { ReplicatedLogClient } from '../../../src/client.ts';
-import { append, replicate } from '../../support/http/client.ts';
-import { startRecovered, startSecondary } from '../../support/nodes/local.ts';
-import { waitFor } from '../../support/wait.ts';
+import { append, replicate } from '../../../harness/support/http/client.ts';
+import { startRecovered, startSecondary } from '../../../harness/support/nodes/local.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 import {
   collected,
   disableHedging,
@@ -14,7 +14,7 @@ import {
   json,
   RECEIPT,
   validateResponses,
-} from '../support.ts';
+} from '../../../harness/sdk/client/support.ts';
 
 validateResponses();
 

@@ -5,9 +5,9 @@ import { ReplicatedLogClient } from '../../../src/client.ts';
 import type { CancelScope } from '../../../src/lib/sdk/client/cancel-scope.ts';
 import { MasterRouter } from '../../../src/lib/sdk/client/routing/master-router.ts';
 import type { Transport } from '../../../src/lib/sdk/client/transport.ts';
-import { mustAppend, replicate, request } from '../../support/http/client.ts';
-import { startCluster, startRecovered, startSecondary } from '../../support/nodes/local.ts';
-import { DEADLINE_MS } from '../../support/wait.ts';
+import { mustAppend, replicate, request } from '../../../harness/support/http/client.ts';
+import { startCluster, startRecovered, startSecondary } from '../../../harness/support/nodes/local.ts';
+import { DEADLINE_MS } from '../../../harness/support/wait.ts';
 
 it('a tail moves from an unready node to a ready one with a different log, even an idle log', async (t) => {
   const [old, master] = await Promise.all([startSecondary(t), startRecovered(t, [])]);

@@ -7,8 +7,8 @@ import { NoAnswerError, type ReplicatedLogClient, type TailOptions } from '../..
 import { EventLog, event } from '../../../src/events.ts';
 import { TAIL_COMMENT_MS } from '../../../src/lib/protocol/limits.ts';
 import { STALL_MS } from '../../../src/lib/sdk/client/stall-warning.ts';
-import { holdTimers } from '../../support/time.ts';
-import { waitFor } from '../../support/wait.ts';
+import { holdTimers } from '../../../harness/support/time.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 import {
   clientOf,
   disableHedging,
@@ -17,7 +17,7 @@ import {
   QUICK,
   RecordedTail,
   rejectWith,
-} from '../support.ts';
+} from '../../../harness/sdk/client/support.ts';
 
 const formatId = (seq: number) => `${seq}-abcdefgh.1..1.0.`;
 const NOTED = { noted: event() };

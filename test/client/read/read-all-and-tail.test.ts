@@ -6,10 +6,10 @@ import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
 import { LogResetError, NoAnswerError } from '../../../src/client.ts';
-import { startCluster } from '../../support/nodes/local.ts';
-import { range } from '../../support/range.ts';
-import { holdTimers } from '../../support/time.ts';
-import { waitFor } from '../../support/wait.ts';
+import { startCluster } from '../../../harness/support/nodes/local.ts';
+import { range } from '../../../harness/support/range.ts';
+import { holdTimers } from '../../../harness/support/time.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 import {
   clientOf,
   collected,
@@ -24,7 +24,7 @@ import {
   SHORT_TIMEOUT,
   seqsOf,
   validateResponses,
-} from '../support.ts';
+} from '../../../harness/sdk/client/support.ts';
 
 validateResponses();
 

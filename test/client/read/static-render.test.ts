@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { describe, it, type TestContext } from 'node:test';
 import type { ReplicatedLogClient } from '../../../src/client.ts';
-import { startProxy } from '../../support/http/http-proxy.ts';
-import { startRecovered } from '../../support/nodes/local.ts';
-import { change, openWallets } from '../entities/support.ts';
-import { clientOf, collected } from '../support.ts';
+import { startProxy } from '../../../harness/support/http/http-proxy.ts';
+import { startRecovered } from '../../../harness/support/nodes/local.ts';
+import { change, openWallets } from '../../../harness/sdk/entities/support.ts';
+import { clientOf, collected } from '../../../harness/sdk/client/support.ts';
 
 const realFetch = fetch;
 

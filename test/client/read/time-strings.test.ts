@@ -1,8 +1,8 @@
 /** `since` and `until` as strings. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { startNodes } from '../layouts.ts';
-import { clientOf } from '../support.ts';
+import { startNodes } from '../../../harness/sdk/client/layouts.ts';
+import { clientOf } from '../../../harness/sdk/client/support.ts';
 
 it('reads and tails take an age or a time with a zone, and reject any other string', async (t) => {
   const client = clientOf((await startNodes(t)).nodes, { signal: t.signal });

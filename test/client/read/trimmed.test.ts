@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { type LogReset, LogResetError, type TailEntry, TrimmedError } from '../../../src/client.ts';
-import { request } from '../../support/http/client.ts';
-import { startCluster } from '../../support/nodes/local.ts';
-import { clientOf, collected, validateResponses } from '../support.ts';
+import { request } from '../../../harness/support/http/client.ts';
+import { startCluster } from '../../../harness/support/nodes/local.ts';
+import { clientOf, collected, validateResponses } from '../../../harness/sdk/client/support.ts';
 
 validateResponses();
 

@@ -5,16 +5,16 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { type LogReset, type Receipt, ReplicatedLogClient } from '../../../src/client.ts';
-import { messages } from '../../support/http/client.ts';
+import { messages } from '../../../harness/support/http/client.ts';
 import {
   type Environment,
   type Member,
   type Members,
   processes,
-} from '../../support/nodes/processes.ts';
-import { range } from '../../support/range.ts';
-import { waitFor } from '../../support/wait.ts';
-import { RecordedTail } from '../support.ts';
+} from '../../../harness/support/nodes/processes.ts';
+import { range } from '../../../harness/support/range.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
+import { RecordedTail } from '../../../harness/sdk/client/support.ts';
 
 const BACKOFF = { backoffBaseMs: 10, backoffMaxMs: 200 };
 

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
 import type { Retry } from '../../../src/client.ts';
-import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
+import { DEADLINE_MS, waitFor } from '../../../harness/support/wait.ts';
 import {
   accept,
   clientOf,
@@ -17,7 +17,7 @@ import {
   RECEIPT,
   rejectWith,
   SHORT_TIMEOUT,
-} from '../support.ts';
+} from '../../../harness/sdk/client/support.ts';
 
 /** What a fake member reports in `/health`, and how it responds to an append. */
 interface Fake {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import type { Retry } from '../../../src/client.ts';
-import { freePort } from '../../support/nodes/port.ts';
+import { freePort } from '../../../harness/support/nodes/port.ts';
 import {
   clientOf,
   type FakeNode,
@@ -11,7 +11,7 @@ import {
   inTurn,
   json,
   rejectWith,
-} from '../support.ts';
+} from '../../../harness/sdk/client/support.ts';
 
 const LIST = {
   epoch: 4,

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ProblemError, type Retry } from '../../../src/client.ts';
-import { serve } from '../../lib/server/replication/serve.ts';
+import { serve } from '../../../harness/server/replication/serve.ts';
 import {
   accept,
   clientOf,
@@ -16,7 +16,7 @@ import {
   RECEIPT,
   rejectWith,
   seqsOf,
-} from '../support.ts';
+} from '../../../harness/sdk/client/support.ts';
 
 describe('onRetry', () => {
   it('is called before each backoff of an append, and a response resets the failure count', async (t) => {

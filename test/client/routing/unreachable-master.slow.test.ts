@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import type { Retry } from '../../../src/client.ts';
-import { FaultyProxy } from '../../chaos/clusters/proxy.ts';
-import { messages } from '../../support/http/client.ts';
-import { startMembers } from '../../support/nodes/local.ts';
-import { freePort } from '../../support/nodes/port.ts';
-import { NEVER_MS } from '../../support/time.ts';
-import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
-import { accept, clientOf, fakeNode, type Handler, json, rejectWith } from '../support.ts';
+import { FaultyProxy } from '../../../harness/chaos/clusters/proxy.ts';
+import { messages } from '../../../harness/support/http/client.ts';
+import { startMembers } from '../../../harness/support/nodes/local.ts';
+import { freePort } from '../../../harness/support/nodes/port.ts';
+import { NEVER_MS } from '../../../harness/support/time.ts';
+import { DEADLINE_MS, waitFor } from '../../../harness/support/wait.ts';
+import { accept, clientOf, fakeNode, type Handler, json, rejectWith } from '../../../harness/sdk/client/support.ts';
 
 /** No request times out during a test, so only a change of the route can complete a call. */
 const NO_TIMEOUT = { timeoutMs: NEVER_MS };

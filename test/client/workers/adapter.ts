@@ -1,6 +1,6 @@
 /** What the JavaScript client, the Python client and the command each provide to run `scenarios.ts`. */
 import type { TestContext } from 'node:test';
-import type { CommandRun } from '../../support/command.ts';
+import type { CommandRun } from '../../../harness/support/command.ts';
 
 export type WorkerKind = 'typescript' | 'python' | 'command';
 

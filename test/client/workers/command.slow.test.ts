@@ -1,6 +1,6 @@
 /** Runs the shared scenarios with `replicated-log consume` and a shell script. */
-import { runCommand } from '../../support/command.ts';
-import { programOf } from '../../support/runtime.ts';
+import { runCommand } from '../../../harness/support/command.ts';
+import { programOf } from '../../../harness/support/runtime.ts';
 import type { WorkerSettings } from './adapter.ts';
 import { JOBS } from './fixture.ts';
 import { runScenarios } from './runner.ts';

@@ -1,6 +1,6 @@
 /** How every kind of worker handles a consumer's rate limits. */
 import assert from 'node:assert/strict';
-import { waitFor } from '../../support/wait.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 import { JOBS } from './fixture.ts';
 import { type RecordedPull, startRecordingProxy } from './recording-proxy.ts';
 import { countMatches, type Scenario, succeed } from './scenarios.ts';

@@ -1,6 +1,6 @@
 /** A proxy that records the pulls which request messages. It offers no pull stream. */
 import type { TestContext } from 'node:test';
-import { fakeNode, json } from '../support.ts';
+import { fakeNode, json } from '../../../harness/sdk/client/support.ts';
 
 export interface RecordedPull {
   readonly max: number;

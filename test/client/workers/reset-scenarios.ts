@@ -1,6 +1,6 @@
 /** How every kind of worker behaves while its consumer is paused or reset. */
 import assert from 'node:assert/strict';
-import { waitFor } from '../../support/wait.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 import { JOB_TAG, JOBS } from './fixture.ts';
 import { countMatches, NO_RESULTS, returning, type Scenario } from './scenarios.ts';
 

@@ -1,7 +1,7 @@
 /** No kind of worker appends a result that has outlived its input. */
 import assert from 'node:assert/strict';
-import { kill, startMaster } from '../../support/nodes/local.ts';
-import { waitFor } from '../../support/wait.ts';
+import { kill, startMaster } from '../../../harness/support/nodes/local.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 import { type Fixture, JOB_TAG, JOBS } from './fixture.ts';
 import type { Scenario } from './scenarios.ts';
 

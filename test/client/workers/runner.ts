@@ -1,6 +1,6 @@
 /** Runs the tables of scenarios with one kind of worker, each against a master of its own. */
 import { describe, it } from 'node:test';
-import { startMaster } from '../../support/nodes/local.ts';
+import { startMaster } from '../../../harness/support/nodes/local.ts';
 import type { Adapter } from './adapter.ts';
 import { DELAY_SCENARIOS } from './delay-scenarios.ts';
 import { Fixture } from './fixture.ts';

@@ -1,7 +1,7 @@
 /** The behaviour that the workers of the JavaScript client, the Python client and the command share. */
 import assert from 'node:assert/strict';
-import { range } from '../../support/range.ts';
-import { waitFor } from '../../support/wait.ts';
+import { range } from '../../../harness/support/range.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 import type { Behaviour, WorkerKind, WorkerSettings } from './adapter.ts';
 import { type Fixture, JOB_TAG, JOBS } from './fixture.ts';
 import { startStickyProxy } from './sticky-proxy.ts';

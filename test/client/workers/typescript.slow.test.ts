@@ -1,7 +1,7 @@
 /** Runs the shared scenarios with `consume` of the JavaScript client. */
 import { fileURLToPath } from 'node:url';
-import { CommandRun } from '../../support/command.ts';
-import { commandOf } from '../../support/runtime.ts';
+import { CommandRun } from '../../../harness/support/command.ts';
+import { commandOf } from '../../../harness/support/runtime.ts';
 import { runScenarios } from './runner.ts';
 
 const COMMAND = commandOf(fileURLToPath(new URL('typescript-worker.ts', import.meta.url)));

@@ -7,7 +7,7 @@
  * `Setup` in `../environments.release.test.ts` describes the argument.
  */
 import { createRequire } from 'node:module';
-import { limitConnections } from '../../support/http/limit-connections.mjs';
+import { limitConnections } from '../../../harness/support/http/limit-connections.mjs';
 import { mockFetch } from './fetch-mock.mjs';
 import { JestSandbox } from './jest-sandbox.mjs';
 

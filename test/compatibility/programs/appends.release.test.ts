@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ReplicatedLogClient, type Retry } from '../../../src/client.ts';
-import { type Fault, startLossyProxy } from '../../client/lossy-proxy.ts';
-import { clientOf } from '../../client/support.ts';
-import { append, health, messages, setFaults } from '../../support/http/client.ts';
-import { startCluster, startDegraded, startRecovered } from '../../support/nodes/local.ts';
-import { type Member, processes } from '../../support/nodes/processes.ts';
-import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
+import { type Fault, startLossyProxy } from '../../../harness/sdk/client/lossy-proxy.ts';
+import { clientOf } from '../../../harness/sdk/client/support.ts';
+import { append, health, messages, setFaults } from '../../../harness/support/http/client.ts';
+import { startCluster, startDegraded, startRecovered } from '../../../harness/support/nodes/local.ts';
+import { type Member, processes } from '../../../harness/support/nodes/processes.ts';
+import { DEADLINE_MS, waitFor } from '../../../harness/support/wait.ts';
 
 it('a time limit in onRetry rejects only the appends that have reached it', async (t) => {
   const master = await startRecovered(t, []);

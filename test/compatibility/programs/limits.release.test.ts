@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { it, type TestContext } from 'node:test';
-import { senderTo, startGateway, untilLogged } from '../../streams/gateway.ts';
-import { newDirectory } from '../../support/directory.ts';
-import { append, health } from '../../support/http/client.ts';
-import { freePort } from '../../support/nodes/port.ts';
-import { processes } from '../../support/nodes/processes.ts';
-import { range } from '../../support/range.ts';
-import { waitFor } from '../../support/wait.ts';
+import { senderTo, startGateway, untilLogged } from '../../../harness/streams/gateway.ts';
+import { newDirectory } from '../../../harness/support/directory.ts';
+import { append, health } from '../../../harness/support/http/client.ts';
+import { freePort } from '../../../harness/support/nodes/port.ts';
+import { processes } from '../../../harness/support/nodes/processes.ts';
+import { range } from '../../../harness/support/range.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 const MIB = 1024 * 1024;
 

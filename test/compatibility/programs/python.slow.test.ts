@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { python, skip } from '../../client/python/support.ts';
-import { missingHistory, RELEASES, releasedPaths, releasedText } from '../../releases/history.ts';
-import { newDirectory } from '../../support/directory.ts';
-import { startRecovered } from '../../support/nodes/local.ts';
+import { python, skip } from '../../../harness/python/support.ts';
+import { missingHistory, RELEASES, releasedPaths, releasedText } from '../../../harness/releases/history.ts';
+import { newDirectory } from '../../../harness/support/directory.ts';
+import { startRecovered } from '../../../harness/support/nodes/local.ts';
 
 describe('a subclass of Log that overrides append', { skip, concurrency: true }, () => {
   /** Handles one message with a subclass that has this method, and prints the results with `tag`. */

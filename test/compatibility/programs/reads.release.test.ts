@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { connect, createServer, type Socket } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
 import { ReplicatedLogClient } from '../../../src/client.ts';
-import { python, skip } from '../../client/python/support.ts';
+import { python, skip } from '../../../harness/python/support.ts';
 import {
   collected,
   disableHedging,
@@ -11,13 +11,13 @@ import {
   json,
   RecordedTail,
   rejectWith,
-} from '../../client/support.ts';
-import { runCommand } from '../../support/command.ts';
-import { append } from '../../support/http/client.ts';
-import { startRecovered } from '../../support/nodes/local.ts';
-import { freePort } from '../../support/nodes/port.ts';
-import { NEVER_MS } from '../../support/time.ts';
-import { waitFor } from '../../support/wait.ts';
+} from '../../../harness/sdk/client/support.ts';
+import { runCommand } from '../../../harness/support/command.ts';
+import { append } from '../../../harness/support/http/client.ts';
+import { startRecovered } from '../../../harness/support/nodes/local.ts';
+import { freePort } from '../../../harness/support/nodes/port.ts';
+import { NEVER_MS } from '../../../harness/support/time.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 /** A TCP proxy that behaves like a stopped process until `resume` is called. */
 async function startPausedLink(t: TestContext, targetPort: number) {

@@ -4,11 +4,11 @@ import { it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import * as client from '../../../src/client.ts';
 import * as events from '../../../src/events.ts';
-import { missingHistory as skip } from '../../releases/history.ts';
-import { importLibraries, type Libraries } from '../../releases/libraries.ts';
-import { isInDepth } from '../../support/depth.ts';
-import { startRecovered } from '../../support/nodes/local.ts';
-import { range } from '../../support/range.ts';
+import { missingHistory as skip } from '../../../harness/releases/history.ts';
+import { importLibraries, type Libraries } from '../../../harness/releases/libraries.ts';
+import { isInDepth } from '../../../harness/support/depth.ts';
+import { startRecovered } from '../../../harness/support/nodes/local.ts';
+import { range } from '../../../harness/support/range.ts';
 import {
   computeExpected,
   createProgram,

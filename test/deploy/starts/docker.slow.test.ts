@@ -1,7 +1,7 @@
 /** `make up` in Docker and `make swarm`, with a stand-in for the engine. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { isInDepth } from '../../support/depth.ts';
+import { isInDepth } from '../../../harness/support/depth.ts';
 import { testComposeUpdates, testSwarmUpdates } from './docker-updates.ts';
 import { FakeEngineClone } from './fake-engine.ts';
 import { assertSucceeded, testRow } from './table.ts';

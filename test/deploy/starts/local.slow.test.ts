@@ -1,9 +1,9 @@
 /** The rows of the table of starts that run local processes: `make up` without Docker, and the demo. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { CommandRun, type Ended } from '../../support/command.ts';
-import { isInDepth } from '../../support/depth.ts';
-import { waitFor } from '../../support/wait.ts';
+import { CommandRun, type Ended } from '../../../harness/support/command.ts';
+import { isInDepth } from '../../../harness/support/depth.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 import { Clone } from './clone.ts';
 import { assertSucceeded, type Settings, type Source, testRow } from './table.ts';
 

@@ -1,7 +1,7 @@
 /** Clones for a real Docker engine. */
 import { execFileSync } from 'node:child_process';
 import type { TestContext } from 'node:test';
-import { waitFor } from '../../support/wait.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 import { Clone } from './clone.ts';
 
 export function docker(...args: string[]): string {

@@ -3,7 +3,7 @@
  * `make swarm-check`, it creates a swarm if the engine is in none, and then leaves it.
  */
 import { after, before, describe, type TestContext } from 'node:test';
-import { freePort } from '../../support/nodes/port.ts';
+import { freePort } from '../../../harness/support/nodes/port.ts';
 import { skip } from '../docker-clone.ts';
 import { testSwarmUpdates } from './docker-updates.ts';
 import { createRealClone, docker } from './real-engine.ts';

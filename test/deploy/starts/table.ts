@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
-import type { Ended } from '../../support/command.ts';
+import type { Ended } from '../../../harness/support/command.ts';
 
 export const SOURCES = ['the command line', 'the environment', '.env'] as const;
 export type Source = (typeof SOURCES)[number];

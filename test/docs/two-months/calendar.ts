@@ -11,7 +11,7 @@ export const DAY_MS = 24 * HOUR_MS;
 export const BACKUP_DAY = 50;
 export const RESTORE_DAY = 60;
 
-const PRELOAD = new URL('../../processes/monitoring/stepped-machine.mjs', import.meta.url);
+const PRELOAD = new URL('../../../harness/monitoring/stepped-machine.mjs', import.meta.url);
 
 export class Calendar {
   readonly env: NodeJS.ProcessEnv;

@@ -1,7 +1,7 @@
 /** A real Postgres whose `now()` follows the calendar. No row is edited to age it. */
 import type { TestContext } from 'node:test';
 import pg from 'pg';
-import { startPostgres } from '../../support/postgres.ts';
+import { startPostgres } from '../../../harness/support/postgres.ts';
 import type { Calendar } from './calendar.ts';
 
 export async function startDatabase(t: TestContext, calendar: Calendar) {

@@ -1,5 +1,5 @@
 /** The jobs of the two months, and the day on which each must run. */
-import { range } from '../../support/range.ts';
+import { range } from '../../../harness/support/range.ts';
 
 export const RETAIN_DAYS = 45;
 /** The default `keepMs` of an outbox. */

@@ -1,6 +1,6 @@
 /** The parts of the manual that the scenarios follow or rely on. */
 import assert from 'node:assert/strict';
-import { textOf } from '../pages.ts';
+import { textOf } from '../../../harness/manual/pages.ts';
 
 export const PRODUCTION = 'docs/operate/production.md';
 export const BACKUPS = 'docs/operate/backups.md';

@@ -10,10 +10,10 @@ import {
   senderTo,
   stopGateway,
   untilLogged,
-} from '../../streams/gateway.ts';
-import { explainWith, waitFor } from '../../support/wait.ts';
-import { textOf } from '../pages.ts';
-import { findBlock } from '../production-machine.ts';
+} from '../../../harness/streams/gateway.ts';
+import { explainWith, waitFor } from '../../../harness/support/wait.ts';
+import { textOf } from '../../../harness/manual/pages.ts';
+import { findBlock } from '../../../harness/manual/production-machine.ts';
 import { BACKUP_DAY, RESTORE_DAY } from './calendar.ts';
 import { assertStated, findCode } from './manual.ts';
 import { BACKUP_DIR, Site } from './site.ts';

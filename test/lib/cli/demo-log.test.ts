@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { DemoLog } from '../../../src/lib/cli/demo-log.ts';
-import { waitFor } from '../../support/wait.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 /**
  * The output for these lines, keyed by node. Each is written once before and once after printing

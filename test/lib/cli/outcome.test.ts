@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { PermanentError, Snooze } from '../../../src/client.ts';
 import { parseOutcome, takeOutcome } from '../../../src/lib/cli/consume/outcome.ts';
-import { newDirectory } from '../../support/directory.ts';
+import { newDirectory } from '../../../harness/support/directory.ts';
 
 describe('the text of an outcome', () => {
   it('snoozes for 0 to 366 days', () => {

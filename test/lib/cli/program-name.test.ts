@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { programName } from '../../../src/lib/cli/program-name.ts';
-import { newDirectory } from '../../support/directory.ts';
+import { newDirectory } from '../../../harness/support/directory.ts';
 
 const BINARY = 'node_modules/.bin/replicated-log';
 

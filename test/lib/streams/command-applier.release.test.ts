@@ -19,7 +19,7 @@ import {
 import type { Outcome } from '../../../src/lib/streams/outcome.ts';
 import { takeSnapshot } from '../../../src/lib/streams/snapshot.ts';
 import type { StateMachine } from '../../../src/lib/streams/state-machine.ts';
-import { Dice, seeds } from '../support.ts';
+import { Dice, seeds } from '../../../harness/server/support.ts';
 
 const PATHS = ['/a', '/b', '/c', '/d'];
 const LIMITS = [300_000, 500_000] as const;

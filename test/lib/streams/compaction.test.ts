@@ -5,7 +5,7 @@ import { Compactor } from '../../../src/lib/streams/compaction.ts';
 import type { LogTailer } from '../../../src/lib/streams/log-tailer.ts';
 import { StateMachine } from '../../../src/lib/streams/state-machine.ts';
 import { Warnings } from '../../../src/lib/streams/warnings.ts';
-import { waitFor } from '../../support/wait.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 const MIB = 1024 * 1024;
 

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReplicatedLogClient, TailOptions } from '../../../src/client.ts';
 import { type Connect, LogTailer } from '../../../src/lib/streams/log-tailer.ts';
 import { LAG_MS } from '../../../src/lib/streams/read-route.ts';
-import { waitFor } from '../../support/wait.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 const HOOKS = { prepare: async () => {}, onLoaded: () => {}, onNoSnapshot: () => {} };
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { type LoggedCommand, NO_DATA } from '../../../src/lib/streams/commands.ts';
 import { PendingCommands } from '../../../src/lib/streams/pending-commands.ts';
-import { waitFor } from '../../support/wait.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 it('resends a command that predates the snapshot, and returns 503 while over 256 MiB is pending', async () => {
   const groups: [id: string, ops: string][] = [];

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { HERE, healthOf, openPage } from './page.ts';
+import { HERE, healthOf, openPage } from '../../../harness/ui/page.ts';
 
 /** Loads the appends module with a `fetch` that returns the given responses. */
 async function open(respond: () => { status: number; body: object }, kind = 'fixed') {

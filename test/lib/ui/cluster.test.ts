@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Health, SecondaryHealth } from '../../../src/lib/ui/data/responses.d.ts';
-import { healthOf, openPage } from './page.ts';
+import { healthOf, openPage } from '../../../harness/ui/page.ts';
 
 const MEMBERS = ['a', 'b', 'c'].map((id) => ({ id, url: `http://${id}:8080` }));
 const LOG = {

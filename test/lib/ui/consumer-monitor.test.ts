@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { ConsumerSample } from '../../../src/lib/ui/data/consumer-monitor.js';
 import type { ConsumerStatus } from '../../../src/lib/ui/data/responses.d.ts';
-import { openPage } from './page.ts';
+import { openPage } from '../../../harness/ui/page.ts';
 
 type Poll = [second: number, acked: number | undefined];
 

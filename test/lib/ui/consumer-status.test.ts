@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { ConsumerStatus } from '../../../src/lib/ui/data/responses.d.ts';
-import { openPage } from './page.ts';
+import { openPage } from '../../../harness/ui/page.ts';
 
 type Figures = Partial<ConsumerStatus>;
 type Case = [what: string, figures: Figures, labels: string[]];

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { openPage } from './page.ts';
+import { openPage } from '../../../harness/ui/page.ts';
 
 const { formatCurl } = await openPage({ token: 'none' })('views/curl.js');
 

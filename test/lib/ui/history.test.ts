@@ -1,7 +1,7 @@
 /** The event list of the web UI. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { healthOf, openPage } from './page.ts';
+import { healthOf, openPage } from '../../../harness/ui/page.ts';
 
 const MEMBERS = ['a', 'b', 'c'].map((id) => ({ id, url: `http://${id}:8080` }));
 const LOG = { status: 'ok', epoch: 1, logId: 'L', start: 1, length: 5, committed: 5 };

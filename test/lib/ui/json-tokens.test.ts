@@ -1,7 +1,7 @@
 /** How the web UI indents and colours JSON without changing its source text. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { openPage } from './page.ts';
+import { openPage } from '../../../harness/ui/page.ts';
 
 const load = openPage({});
 const { indentedTokens, isJsonContainer, jsonTokens } = await load('data/json-tokens.js');

@@ -1,8 +1,8 @@
 /** How the web UI loads and searches messages if the log is damaged, or a response is incomplete. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { range } from '../../support/range.ts';
-import { healthOf, openPage } from './page.ts';
+import { range } from '../../../harness/support/range.ts';
+import { healthOf, openPage } from '../../../harness/ui/page.ts';
 
 const HEALTH = { nodeId: 's1', logId: 'L', epoch: 1, start: 1, length: 9, status: 'ok' };
 const PROBLEM = { title: 'A part of the log is damaged on this node', detail: 'seq 4 to 6' };

@@ -1,7 +1,7 @@
 /** How the web UI maps cluster-internal URLs to URLs that the browser can reach. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { openPage } from './page.ts';
+import { openPage } from '../../../harness/ui/page.ts';
 
 describe('the browser URL of another node', () => {
   /** The web UI is open at `here`, served by a node that listens on `port`. */

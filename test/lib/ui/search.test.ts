@@ -1,8 +1,8 @@
 /** The matches and the outcome of a search in the web UI. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { range } from '../../support/range.ts';
-import { healthOf, openPage } from './page.ts';
+import { range } from '../../../harness/support/range.ts';
+import { healthOf, openPage } from '../../../harness/ui/page.ts';
 
 /** Creates a search of a fake node with this log. Without a log, the node never responds. */
 async function open(term: string, log?: string[]) {

@@ -1,7 +1,7 @@
 /** The rows of the card "Storage", and the cluster status while a log or a disk is full. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { healthOf, openPage } from './page.ts';
+import { healthOf, openPage } from '../../../harness/ui/page.ts';
 
 const load = openPage({});
 const { applyHealth, isWritable, reachesMaster, withDefaults } = await load('data/cluster.js');

@@ -1,8 +1,8 @@
 /** How the web UI keeps the matches of a tag filter up to date. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { range } from '../../support/range.ts';
-import { healthOf, openPage } from './page.ts';
+import { range } from '../../../harness/support/range.ts';
+import { healthOf, openPage } from '../../../harness/ui/page.ts';
 
 /** Filters the log of a fake node, in which every even seq matches. */
 async function open() {

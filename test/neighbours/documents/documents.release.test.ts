@@ -12,14 +12,14 @@ import { it, type TestContext } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import pg from 'pg';
 import type { startLog } from '../../../src/testing.ts';
-import { NPM_ENV, runIn } from '../../deploy/shop.ts';
-import { copyProject } from '../../deploy/tarball.ts';
-import { ROOT } from '../../docs/pages.ts';
-import { CommandRun } from '../../support/command.ts';
-import { newDirectory } from '../../support/directory.ts';
-import { skipWithoutPostgres as skip, startPostgres } from '../../support/postgres.ts';
-import { range } from '../../support/range.ts';
-import { DEADLINE_MS, explainWith, waitFor } from '../../support/wait.ts';
+import { NPM_ENV, runIn } from '../../../harness/deploy/shop.ts';
+import { copyProject } from '../../../harness/deploy/tarball.ts';
+import { ROOT } from '../../../harness/manual/pages.ts';
+import { CommandRun } from '../../../harness/support/command.ts';
+import { newDirectory } from '../../../harness/support/directory.ts';
+import { skipWithoutPostgres as skip, startPostgres } from '../../../harness/support/postgres.ts';
+import { range } from '../../../harness/support/range.ts';
+import { DEADLINE_MS, explainWith, waitFor } from '../../../harness/support/wait.ts';
 
 const RUN_MS_MAX = 10 * DEADLINE_MS;
 /** The only change to the example. Each crash would otherwise take 30 s to be noticed. */

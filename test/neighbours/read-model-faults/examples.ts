@@ -1,5 +1,5 @@
 /** The reference's examples for ORMs, as programs for orm-app/. Each applies one event, and prints its table. */
-import { findExcerpt } from '../../docs/excerpts.ts';
+import { findExcerpt } from '../../../harness/manual/excerpts.ts';
 
 export const PAGE = 'docs/reference/read-models.md';
 

@@ -2,8 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { extractRows } from '../../../src/lib/sdk/postgres/database.ts';
 import type { Driver } from '../../../src/postgres.ts';
-import { range } from '../../support/range.ts';
-import type { NativeCalls, Work } from '../orm-app/library.ts';
+import { range } from '../../../harness/support/range.ts';
+import type { NativeCalls, Work } from '../../../harness/sdk/postgres/orm-app/library.ts';
 
 export const QUERY_TIMEOUT_MS = 1500;
 /** Beyond two of those, and beyond the 5 s after which Prisma 7 ends a transaction. */

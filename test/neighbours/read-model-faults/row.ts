@@ -11,14 +11,14 @@ import { ReplicatedLogClient } from '../../../src/client.ts';
 import { EventLog, event } from '../../../src/events.ts';
 import { extractRows } from '../../../src/lib/sdk/postgres/database.ts';
 import type * as Postgres from '../../../src/postgres.ts';
-import { DEADLINE_MS } from '../../support/wait.ts';
+import { DEADLINE_MS } from '../../../harness/support/wait.ts';
 import {
   type Library,
   type NativeCalls,
   type Open,
   openPool,
   type Wrap,
-} from '../orm-app/library.ts';
+} from '../../../harness/sdk/postgres/orm-app/library.ts';
 import { FAULTS, type Fault, QUERY_TIMEOUT_MS } from './faults.ts';
 
 export interface Outcome {

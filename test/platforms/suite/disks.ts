@@ -6,8 +6,8 @@ import {
   damageEntry,
   indexedSegments,
   type SealedSegment,
-} from '../../support/disk/segment-files.ts';
-import { waitFor } from '../../support/wait.ts';
+} from '../../../harness/support/disk/segment-files.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 import {
   appendAll,
   assertMessages,

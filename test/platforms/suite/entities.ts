@@ -4,7 +4,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { createHash } from 'node:crypto';
 import type { ReplicatedLogClient } from 'replicated-log';
 import { EventLog, event } from 'replicated-log/events';
-import { range } from '../../support/range.ts';
+import { range } from '../../../harness/support/range.ts';
 import { check, start } from './support.ts';
 
 const DEFINITIONS = {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import * as openTelemetry from '@opentelemetry/api';
 import { EventLog, event } from 'replicated-log/events';
 import { z } from 'zod';
-import { listAncestors, recordSpans } from '../../client/events/spans.ts';
+import { listAncestors, recordSpans } from '../../../harness/sdk/events/spans.ts';
 import { check, start } from './support.ts';
 
 check('one trace runs from an append through two workers, across a failover', async (t) => {

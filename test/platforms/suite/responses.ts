@@ -1,8 +1,8 @@
 /** Every response that a node or a gateway streams arrives whole, at a size that fills the socket's buffers. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { range } from '../../support/range.ts';
-import { waitFor } from '../../support/wait.ts';
+import { range } from '../../../harness/support/range.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 import { appendAll, assertMessages, buildMessages, check, start, startCommand } from './support.ts';
 
 const JSON_TYPE = 'application/json';

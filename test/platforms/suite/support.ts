@@ -7,7 +7,7 @@ import { join, resolve } from 'node:path';
 import { it, type TestContext } from 'node:test';
 import type { ReplicatedLogClient } from 'replicated-log';
 import { type StartLogOptions, startLog, type TestLog } from 'replicated-log/testing';
-import { range } from '../../support/range.ts';
+import { range } from '../../../harness/support/range.ts';
 
 export const PACKAGE = resolve('node_modules/replicated-log');
 

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { join, resolve } from 'node:path';
-import { waitFor } from '../../support/wait.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 import { assertMessages, buildMessages, check, PACKAGE, start, startCommand } from './support.ts';
 
 check('a busy writer and a worker store each result once, through a failover', async (t) => {

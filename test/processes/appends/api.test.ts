@@ -7,8 +7,8 @@ import {
   messages,
   mustAppend,
   request,
-} from '../../support/http/client.ts';
-import { startCluster } from '../../support/nodes/local.ts';
+} from '../../../harness/support/http/client.ts';
+import { startCluster } from '../../../harness/support/nodes/local.ts';
 
 const JSON_TYPE = { 'content-type': 'application/json' };
 

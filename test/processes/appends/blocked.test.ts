@@ -1,8 +1,8 @@
 /** `blocked` in a master's `/health`: the seqs that clients wait for. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { append, health, mustAppend, post, untilHealth } from '../../support/http/client.ts';
-import { startDegraded } from '../../support/nodes/local.ts';
+import { append, health, mustAppend, post, untilHealth } from '../../../harness/support/http/client.ts';
+import { startDegraded } from '../../../harness/support/nodes/local.ts';
 
 describe('blocked appends in /health', () => {
   it('lists single appends and whole batches until they are acknowledged', async (t) => {

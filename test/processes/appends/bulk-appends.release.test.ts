@@ -4,8 +4,8 @@ import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { ProblemError } from '../../../src/client.ts';
 import { FORWARDED } from '../../../src/lib/server/wire/forwarded.ts';
-import { clientOf } from '../../client/support.ts';
-import { CommandRun } from '../../support/command.ts';
+import { clientOf } from '../../../harness/sdk/client/support.ts';
+import { CommandRun } from '../../../harness/support/command.ts';
 import {
   append,
   assertStatus,
@@ -15,12 +15,12 @@ import {
   post,
   request,
   setFaults,
-} from '../../support/http/client.ts';
-import { startCluster, startElected, startMembers } from '../../support/nodes/local.ts';
-import { freePort } from '../../support/nodes/port.ts';
-import { range } from '../../support/range.ts';
-import { commandOf } from '../../support/runtime.ts';
-import { waitFor } from '../../support/wait.ts';
+} from '../../../harness/support/http/client.ts';
+import { startCluster, startElected, startMembers } from '../../../harness/support/nodes/local.ts';
+import { freePort } from '../../../harness/support/nodes/port.ts';
+import { range } from '../../../harness/support/range.ts';
+import { commandOf } from '../../../harness/support/runtime.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 /** Sends a bulk request and returns the response lines, sorted by append index. */
 async function linesOf({ url }: { readonly url: string }, body: object, headers = {}) {

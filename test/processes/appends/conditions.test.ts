@@ -1,10 +1,10 @@
 /** Conditions of a request (RFC 9110, 13): entity tags and `*` are evaluated on every route, and dates are ignored. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { append, assertStatus, put, request } from '../../support/http/client.ts';
-import { watch } from '../../support/http/events.ts';
-import { startElected, startMaster, startSecondary } from '../../support/nodes/local.ts';
-import { waitFor } from '../../support/wait.ts';
+import { append, assertStatus, put, request } from '../../../harness/support/http/client.ts';
+import { watch } from '../../../harness/support/http/events.ts';
+import { startElected, startMaster, startSecondary } from '../../../harness/support/nodes/local.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 const UNMET = '/problems/precondition-failed';
 const PAST = 'Thu, 01 Jan 1970 00:00:00 GMT';

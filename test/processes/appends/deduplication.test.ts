@@ -1,9 +1,9 @@
 /** The deduplication exercise from the docs, on real nodes. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { append, messages, mustAppend, request, setFaults } from '../../support/http/client.ts';
-import { type RunningNode, startCluster } from '../../support/nodes/local.ts';
-import { waitFor } from '../../support/wait.ts';
+import { append, messages, mustAppend, request, setFaults } from '../../../harness/support/http/client.ts';
+import { type RunningNode, startCluster } from '../../../harness/support/nodes/local.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 async function duplicateCount(node: RunningNode): Promise<number> {
   const { body } = await request(`${node.url}/metrics`);

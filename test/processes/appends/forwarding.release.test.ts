@@ -1,7 +1,7 @@
 /** Request forwarding with elections: clients may send to any member, even during a failover. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { clientOf } from '../../client/support.ts';
+import { clientOf } from '../../../harness/sdk/client/support.ts';
 import {
   append,
   assertStatus,
@@ -9,12 +9,12 @@ import {
   mustAppend,
   request,
   waitForLength,
-} from '../../support/http/client.ts';
-import { type Member, startElected, startMembers } from '../../support/nodes/local.ts';
-import { processes } from '../../support/nodes/processes.ts';
-import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
-import { range } from '../../support/range.ts';
-import { waitFor } from '../../support/wait.ts';
+} from '../../../harness/support/http/client.ts';
+import { type Member, startElected, startMembers } from '../../../harness/support/nodes/local.ts';
+import { processes } from '../../../harness/support/nodes/processes.ts';
+import { SHORT_ELECTION_TIMEOUT } from '../../../harness/support/nodes/timeouts.ts';
+import { range } from '../../../harness/support/range.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 describe('a member that is not the master', () => {
   it('forwards appends, waits for w and trims to the master', async (t) => {

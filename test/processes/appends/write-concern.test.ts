@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { append, health, messages, request } from '../../support/http/client.ts';
-import { startCluster, startDegraded } from '../../support/nodes/local.ts';
-import { waitFor } from '../../support/wait.ts';
+import { append, health, messages, request } from '../../../harness/support/http/client.ts';
+import { startCluster, startDegraded } from '../../../harness/support/nodes/local.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 describe('write concern, over HTTP', () => {
   it('returns 201 once w nodes store the message, and lists them', async (t) => {

@@ -1,8 +1,8 @@
 /** A client that guesses a route of another implementation of the assignment is shown the right one. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { assertStatus, messages, post, request } from '../../support/http/client.ts';
-import { startCluster } from '../../support/nodes/local.ts';
+import { assertStatus, messages, post, request } from '../../../harness/support/http/client.ts';
+import { startCluster } from '../../../harness/support/nodes/local.ts';
 
 const USAGE =
   /to append, POST \/messages( at the master)? with JSON such as (\{.+\}); to read, GET \/messages/;

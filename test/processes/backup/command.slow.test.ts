@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { missingHistory } from '../../releases/history.ts';
-import { runCommand } from '../../support/command.ts';
-import { newDirectory } from '../../support/directory.ts';
-import { SMALL_SEGMENTS, sealedSegments } from '../../support/disk/segment-files.ts';
+import { missingHistory } from '../../../harness/releases/history.ts';
+import { runCommand } from '../../../harness/support/command.ts';
+import { newDirectory } from '../../../harness/support/directory.ts';
+import { SMALL_SEGMENTS, sealedSegments } from '../../../harness/support/disk/segment-files.ts';
 import {
   append,
   assertStatus,
@@ -16,13 +16,13 @@ import {
   request,
   setFaults,
   untilHealth,
-} from '../../support/http/client.ts';
-import { ConsumerAt } from '../../support/http/consumers.ts';
-import { startCluster } from '../../support/nodes/local.ts';
-import { OldRelease } from '../../support/nodes/old-release.ts';
-import { freePort } from '../../support/nodes/port.ts';
-import { processes } from '../../support/nodes/processes.ts';
-import { waitFor } from '../../support/wait.ts';
+} from '../../../harness/support/http/client.ts';
+import { ConsumerAt } from '../../../harness/support/http/consumers.ts';
+import { startCluster } from '../../../harness/support/nodes/local.ts';
+import { OldRelease } from '../../../harness/support/nodes/old-release.ts';
+import { freePort } from '../../../harness/support/nodes/port.ts';
+import { processes } from '../../../harness/support/nodes/processes.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 import {
   appendBatches,
   assertRejected,
@@ -33,7 +33,7 @@ import {
   restore,
   startBackup,
   startInterruptingProxy,
-} from './support.ts';
+} from '../../../harness/backup/support.ts';
 
 function trim({ url }: HasUrl, before: number) {
   return assertStatus('200 ok', request(`${url}/messages?before=${before}`, { method: 'DELETE' }));

@@ -5,7 +5,7 @@
  */
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
-import '../../support/disk/small-disk.mjs';
+import '../../../harness/support/disk/small-disk.mjs';
 
 const CALLS = [
   'writeSync',

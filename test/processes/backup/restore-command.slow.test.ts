@@ -7,14 +7,14 @@ import { prepareRestore, writeRestore } from '../../../src/lib/backup/restore.ts
 import { containsLog } from '../../../src/lib/server/storage/directory.ts';
 import { openStorage } from '../../../src/lib/server/storage/storage.ts';
 import { verifyDirectory } from '../../../src/lib/server/storage/verify/verify.ts';
-import { clientOf } from '../../client/support.ts';
-import { flipBit, indexPaths } from '../../lib/server/storage/sealed-support.ts';
-import { CommandRun, runCommand } from '../../support/command.ts';
-import { SMALL_SEGMENTS } from '../../support/disk/segment-files.ts';
-import { health, request } from '../../support/http/client.ts';
-import { ConsumerAt, idsOf } from '../../support/http/consumers.ts';
-import { processes } from '../../support/nodes/processes.ts';
-import { programOf } from '../../support/runtime.ts';
+import { clientOf } from '../../../harness/sdk/client/support.ts';
+import { flipBit, indexPaths } from '../../../harness/server/storage/sealed-support.ts';
+import { CommandRun, runCommand } from '../../../harness/support/command.ts';
+import { SMALL_SEGMENTS } from '../../../harness/support/disk/segment-files.ts';
+import { health, request } from '../../../harness/support/http/client.ts';
+import { ConsumerAt, idsOf } from '../../../harness/support/http/consumers.ts';
+import { processes } from '../../../harness/support/nodes/processes.ts';
+import { programOf } from '../../../harness/support/runtime.ts';
 import {
   appendBatches,
   backUp,
@@ -23,7 +23,7 @@ import {
   readEntries,
   restore,
   runRestore,
-} from './support.ts';
+} from '../../../harness/backup/support.ts';
 
 const FAULTY_DISK = new URL('faulty-disk.mjs', import.meta.url).href;
 const ignore = () => {};

@@ -2,15 +2,15 @@
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { ReplicatedLogClient } from '../../../src/client.ts';
-import { textOf } from '../../docs/pages.ts';
-import { runCommand } from '../../support/command.ts';
-import { append, health, messages, mustAppend, request } from '../../support/http/client.ts';
-import { LOCAL, type Member, startCluster } from '../../support/nodes/local.ts';
-import { TestCluster } from '../../support/nodes/test-cluster.ts';
-import { FAST, SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
-import { waitFor } from '../../support/wait.ts';
-import { ELECTED, FIXED } from './busy-application.ts';
-import { appendBatches, backUp, newBackupPath, runRestore } from './support.ts';
+import { textOf } from '../../../harness/manual/pages.ts';
+import { runCommand } from '../../../harness/support/command.ts';
+import { append, health, messages, mustAppend, request } from '../../../harness/support/http/client.ts';
+import { LOCAL, type Member, startCluster } from '../../../harness/support/nodes/local.ts';
+import { TestCluster } from '../../../harness/support/nodes/checked-cluster.ts';
+import { FAST, SHORT_ELECTION_TIMEOUT } from '../../../harness/support/nodes/timeouts.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
+import { ELECTED, FIXED } from '../../../harness/backup/busy-application.ts';
+import { appendBatches, backUp, newBackupPath, runRestore } from '../../../harness/backup/support.ts';
 
 /** Starts no node. */
 function createCluster(t: TestContext, ids: readonly string[], settings = {}) {

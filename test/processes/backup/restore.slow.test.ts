@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { ReplicatedLogClient } from '../../../src/client.ts';
-import { runCommand } from '../../support/command.ts';
-import { append, assertStatus, messages, mustAppend, request } from '../../support/http/client.ts';
-import { ConsumerAt, idsOf, seqsOf } from '../../support/http/consumers.ts';
-import { startCluster } from '../../support/nodes/local.ts';
-import { processes } from '../../support/nodes/processes.ts';
-import { waitFor } from '../../support/wait.ts';
+import { runCommand } from '../../../harness/support/command.ts';
+import { append, assertStatus, messages, mustAppend, request } from '../../../harness/support/http/client.ts';
+import { ConsumerAt, idsOf, seqsOf } from '../../../harness/support/http/consumers.ts';
+import { startCluster } from '../../../harness/support/nodes/local.ts';
+import { processes } from '../../../harness/support/nodes/processes.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 import {
   appendBatches,
   assertRejected,
@@ -17,7 +17,7 @@ import {
   readEntries,
   restore,
   startInterruptingProxy,
-} from './support.ts';
+} from '../../../harness/backup/support.ts';
 
 const FIXED = ['master', 's1', 's2'];
 const ELECTED = ['a', 'b', 'c'];

@@ -3,22 +3,22 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { serveSecondary } from '../../lib/server/replication/secondary-server.ts';
-import { serve } from '../../lib/server/replication/serve.ts';
-import { CommandRun, runCommand } from '../../support/command.ts';
-import { newDirectory } from '../../support/directory.ts';
-import { type HasUrl, messages, request } from '../../support/http/client.ts';
+import { serveSecondary } from '../../../harness/server/replication/secondary-server.ts';
+import { serve } from '../../../harness/server/replication/serve.ts';
+import { CommandRun, runCommand } from '../../../harness/support/command.ts';
+import { newDirectory } from '../../../harness/support/directory.ts';
+import { type HasUrl, messages, request } from '../../../harness/support/http/client.ts';
 import {
   type Member,
   startCluster,
   startDegraded,
   startElected,
   startMaster,
-} from '../../support/nodes/local.ts';
-import { freePort } from '../../support/nodes/port.ts';
-import { processes } from '../../support/nodes/processes.ts';
-import { programOf } from '../../support/runtime.ts';
-import { waitFor } from '../../support/wait.ts';
+} from '../../../harness/support/nodes/local.ts';
+import { freePort } from '../../../harness/support/nodes/port.ts';
+import { processes } from '../../../harness/support/nodes/processes.ts';
+import { programOf } from '../../../harness/support/runtime.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 const jsonLines = (output: string) =>
   output

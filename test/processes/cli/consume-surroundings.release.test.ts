@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { clientOf } from '../../client/support.ts';
-import { CommandRun } from '../../support/command.ts';
-import { newDirectory } from '../../support/directory.ts';
-import { startMaster } from '../../support/nodes/local.ts';
-import { programOf } from '../../support/runtime.ts';
-import { waitFor } from '../../support/wait.ts';
+import { clientOf } from '../../../harness/sdk/client/support.ts';
+import { CommandRun } from '../../../harness/support/command.ts';
+import { newDirectory } from '../../../harness/support/directory.ts';
+import { startMaster } from '../../../harness/support/nodes/local.ts';
+import { programOf } from '../../../harness/support/runtime.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 const CTRL_C = '\x03';
 /** Prints the pids of the worker and of the script, and runs until the file `go` exists or its directory is removed. */

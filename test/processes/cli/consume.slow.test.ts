@@ -1,10 +1,10 @@
 /** `replicated-log consume` and `replicated-log consumers`, run as processes against a real master. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { clientOf } from '../../client/support.ts';
-import { runCommand } from '../../support/command.ts';
-import { startMaster } from '../../support/nodes/local.ts';
-import { waitFor } from '../../support/wait.ts';
+import { clientOf } from '../../../harness/sdk/client/support.ts';
+import { runCommand } from '../../../harness/support/command.ts';
+import { startMaster } from '../../../harness/support/nodes/local.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 const PATIENT = ['--ack-timeout', '600'];
 

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
-import { clientOf, fakeNode, json, rejectWith } from '../../client/support.ts';
-import { CommandRun, runCommand } from '../../support/command.ts';
-import { startMaster } from '../../support/nodes/local.ts';
-import { programOf } from '../../support/runtime.ts';
-import { waitFor } from '../../support/wait.ts';
+import { clientOf, fakeNode, json, rejectWith } from '../../../harness/sdk/client/support.ts';
+import { CommandRun, runCommand } from '../../../harness/support/command.ts';
+import { startMaster } from '../../../harness/support/nodes/local.ts';
+import { programOf } from '../../../harness/support/runtime.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 async function start(t: TestContext, messages: readonly string[]) {
   const master = await startMaster(t, []);

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { describe, it, type TestContext } from 'node:test';
-import { CommandRun, runCommand } from '../../support/command.ts';
-import { health } from '../../support/http/client.ts';
-import { freePorts } from '../../support/nodes/port.ts';
-import { programOf } from '../../support/runtime.ts';
-import { waitFor } from '../../support/wait.ts';
+import { CommandRun, runCommand } from '../../../harness/support/command.ts';
+import { health } from '../../../harness/support/http/client.ts';
+import { freePorts } from '../../../harness/support/nodes/port.ts';
+import { programOf } from '../../../harness/support/runtime.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 /** Starts the demo on free ports, with these environment variables and arguments. */
 async function startDemo(t: TestContext, variables = {}, ...args: string[]) {

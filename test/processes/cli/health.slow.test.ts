@@ -1,14 +1,14 @@
 /** `replicated-log health` with slow nodes, short outages, and tokens that a node does not require. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { serve } from '../../lib/server/replication/serve.ts';
-import { missingHistory, RELEASES_TO_RUN } from '../../releases/history.ts';
-import { CommandRun, runCommand } from '../../support/command.ts';
-import type { HasUrl } from '../../support/http/client.ts';
-import { startMaster, startSecondary } from '../../support/nodes/local.ts';
-import { OldRelease } from '../../support/nodes/old-release.ts';
-import { programOf } from '../../support/runtime.ts';
-import { waitFor } from '../../support/wait.ts';
+import { serve } from '../../../harness/server/replication/serve.ts';
+import { missingHistory, RELEASES_TO_RUN } from '../../../harness/releases/history.ts';
+import { CommandRun, runCommand } from '../../../harness/support/command.ts';
+import type { HasUrl } from '../../../harness/support/http/client.ts';
+import { startMaster, startSecondary } from '../../../harness/support/nodes/local.ts';
+import { OldRelease } from '../../../harness/support/nodes/old-release.ts';
+import { programOf } from '../../../harness/support/runtime.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 /** Longer than a round of requests, and shorter than the 5 s of retries. */
 const SLOW_MS = 1500;

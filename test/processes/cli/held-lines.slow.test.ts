@@ -1,11 +1,11 @@
 /** `producer | replicated-log append`: no line waits or is dropped without a report. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { CommandRun } from '../../support/command.ts';
-import { type HasUrl, health, waitForLength } from '../../support/http/client.ts';
-import { startDegraded, startRecovered } from '../../support/nodes/local.ts';
-import { programOf } from '../../support/runtime.ts';
-import { waitFor } from '../../support/wait.ts';
+import { CommandRun } from '../../../harness/support/command.ts';
+import { type HasUrl, health, waitForLength } from '../../../harness/support/http/client.ts';
+import { startDegraded, startRecovered } from '../../../harness/support/nodes/local.ts';
+import { programOf } from '../../../harness/support/runtime.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 /** Starts `append` on a pipe that stays open after this many lines. */
 function feed(t: TestContext, { url }: HasUrl, lines: number, ...flags: string[]): CommandRun {

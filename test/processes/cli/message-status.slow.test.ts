@@ -1,11 +1,11 @@
 /** `replicated-log consumers message NAME SEQ`. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { createStuckConsumer } from '../../client/consume/stuck-consumer.ts';
-import { clientOf, fakeNode, rejectWith } from '../../client/support.ts';
-import { CommandRun } from '../../support/command.ts';
-import { startMaster } from '../../support/nodes/local.ts';
-import { programOf } from '../../support/runtime.ts';
+import { createStuckConsumer } from '../../../harness/sdk/client/consume/stuck-consumer.ts';
+import { clientOf, fakeNode, rejectWith } from '../../../harness/sdk/client/support.ts';
+import { CommandRun } from '../../../harness/support/command.ts';
+import { startMaster } from '../../../harness/support/nodes/local.ts';
+import { programOf } from '../../../harness/support/runtime.ts';
 
 function run(t: TestContext, node: { url: string }, operands: string) {
   const { command, env } = programOf('cli');

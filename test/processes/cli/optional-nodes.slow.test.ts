@@ -1,10 +1,10 @@
 /** `REPLICATED_LOG_OPTIONAL_NODES`, with which a pod's commands reach members that were added later. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { CommandRun } from '../../support/command.ts';
-import { type Member, startMembers } from '../../support/nodes/local.ts';
-import { freePort } from '../../support/nodes/port.ts';
-import { programOf } from '../../support/runtime.ts';
+import { CommandRun } from '../../../harness/support/command.ts';
+import { type Member, startMembers } from '../../../harness/support/nodes/local.ts';
+import { freePort } from '../../../harness/support/nodes/port.ts';
+import { programOf } from '../../../harness/support/runtime.ts';
 
 it('uses an optional node that is the master, and omits one that does not exist from health', async (t) => {
   const members = await startMembers(t);

@@ -4,14 +4,14 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
-import { createStuckConsumer, listStates, STUCK } from '../../client/consume/stuck-consumer.ts';
-import { clientOf } from '../../client/support.ts';
-import { noTerminal } from '../../deploy/terminal.ts';
-import { CommandRun } from '../../support/command.ts';
-import { isInDepth } from '../../support/depth.ts';
-import { startMaster } from '../../support/nodes/local.ts';
-import { programOf } from '../../support/runtime.ts';
-import { waitFor } from '../../support/wait.ts';
+import { createStuckConsumer, listStates, STUCK } from '../../../harness/sdk/client/consume/stuck-consumer.ts';
+import { clientOf } from '../../../harness/sdk/client/support.ts';
+import { noTerminal } from '../../../harness/deploy/terminal.ts';
+import { CommandRun } from '../../../harness/support/command.ts';
+import { isInDepth } from '../../../harness/support/depth.ts';
+import { startMaster } from '../../../harness/support/nodes/local.ts';
+import { programOf } from '../../../harness/support/runtime.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 async function start(t: TestContext) {
   const master = await startMaster(t, []);

@@ -1,9 +1,9 @@
 /** The options of the `replicated-log` command for tags and conditions, against a real node. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { runCommand } from '../../support/command.ts';
-import { startRecovered } from '../../support/nodes/local.ts';
-import { waitFor } from '../../support/wait.ts';
+import { runCommand } from '../../../harness/support/command.ts';
+import { startRecovered } from '../../../harness/support/nodes/local.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 describe('the command, with tags', { concurrency: 2 }, () => {
   it('appends with --tags, filters read and tail, and prints tags', async (t) => {

@@ -4,14 +4,14 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { CommandRun } from '../../support/command.ts';
-import { newDirectory } from '../../support/directory.ts';
-import { Authority } from '../../support/http/certificates.ts';
-import { append, health, request } from '../../support/http/client.ts';
-import { freePort } from '../../support/nodes/port.ts';
-import { TRANSPORT, urlAt } from '../../support/nodes/transport.ts';
-import { programOf } from '../../support/runtime.ts';
-import { waitFor } from '../../support/wait.ts';
+import { CommandRun } from '../../../harness/support/command.ts';
+import { newDirectory } from '../../../harness/support/directory.ts';
+import { Authority } from '../../../harness/support/http/certificates.ts';
+import { append, health, request } from '../../../harness/support/http/client.ts';
+import { freePort } from '../../../harness/support/nodes/port.ts';
+import { TRANSPORT, urlAt } from '../../../harness/support/nodes/transport.ts';
+import { programOf } from '../../../harness/support/runtime.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 const CTRL_C = '\x03';
 /** Pauses the output of a terminal. */

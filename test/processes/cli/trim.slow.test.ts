@@ -1,10 +1,10 @@
 /** `replicated-log trim`. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { runCommand } from '../../support/command.ts';
-import { messages, mustAppend } from '../../support/http/client.ts';
-import { startCluster } from '../../support/nodes/local.ts';
-import { waitFor } from '../../support/wait.ts';
+import { runCommand } from '../../../harness/support/command.ts';
+import { messages, mustAppend } from '../../../harness/support/http/client.ts';
+import { startCluster } from '../../../harness/support/nodes/local.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 it('trims by seq or by time, exits with 64 without either, and is logged at info', async (t) => {
   const { master } = await startCluster(t, { count: 1, master: { LOG_LEVEL: 'info' } });

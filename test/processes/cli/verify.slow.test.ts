@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
-import { flipBit } from '../../lib/server/storage/sealed-support.ts';
-import { logFiles } from '../../lib/server/storage/support.ts';
-import { runCommand } from '../../support/command.ts';
-import { newDirectory } from '../../support/directory.ts';
-import { health, mustAppend } from '../../support/http/client.ts';
-import { kill, processes } from '../../support/nodes/processes.ts';
+import { flipBit } from '../../../harness/server/storage/sealed-support.ts';
+import { logFiles } from '../../../harness/server/storage/support.ts';
+import { runCommand } from '../../../harness/support/command.ts';
+import { newDirectory } from '../../../harness/support/directory.ts';
+import { health, mustAppend } from '../../../harness/support/http/client.ts';
+import { kill, processes } from '../../../harness/support/nodes/processes.ts';
 
 async function verify(t: TestContext, ...args: string[]) {
   const { code, output, errors } = await runCommand(t, [], ['verify', ...args]).ended;

@@ -2,27 +2,27 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { describe, it } from 'node:test';
-import { missingHistory } from '../../releases/history.ts';
+import { missingHistory } from '../../../harness/releases/history.ts';
 import {
   damageEntry,
   indexedSegments,
   type SealedSegment,
   SMALL_SEGMENTS,
-} from '../../support/disk/segment-files.ts';
+} from '../../../harness/support/disk/segment-files.ts';
 import {
   assertStatus,
   health,
   mustAppend,
   request,
   untilHealth,
-} from '../../support/http/client.ts';
-import { ConsumerAt, idsOf, LONG_POLL, seqsOf } from '../../support/http/consumers.ts';
-import { kill, startElected, startMaster, startSecondary } from '../../support/nodes/local.ts';
-import { OldRelease } from '../../support/nodes/old-release.ts';
-import { freePort } from '../../support/nodes/port.ts';
-import { type Member, processes } from '../../support/nodes/processes.ts';
-import { urlAt } from '../../support/nodes/transport.ts';
-import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
+} from '../../../harness/support/http/client.ts';
+import { ConsumerAt, idsOf, LONG_POLL, seqsOf } from '../../../harness/support/http/consumers.ts';
+import { kill, startElected, startMaster, startSecondary } from '../../../harness/support/nodes/local.ts';
+import { OldRelease } from '../../../harness/support/nodes/old-release.ts';
+import { freePort } from '../../../harness/support/nodes/port.ts';
+import { type Member, processes } from '../../../harness/support/nodes/processes.ts';
+import { urlAt } from '../../../harness/support/nodes/transport.ts';
+import { DEADLINE_MS, waitFor } from '../../../harness/support/wait.ts';
 
 /** The last release without consumers. */
 const OLD_RELEASE = '0.1.0';

@@ -3,14 +3,14 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { missingHistory } from '../../releases/history.ts';
-import { CommandRun, runCommand } from '../../support/command.ts';
-import { assertStatus, health, mustAppend, post } from '../../support/http/client.ts';
-import { ConsumerAt, idsOf } from '../../support/http/consumers.ts';
-import { PROCESSES } from '../../support/nodes/node-process.ts';
-import { OldRelease } from '../../support/nodes/old-release.ts';
-import { FAST, kill, type Member, processes } from '../../support/nodes/processes.ts';
-import { waitFor } from '../../support/wait.ts';
+import { missingHistory } from '../../../harness/releases/history.ts';
+import { CommandRun, runCommand } from '../../../harness/support/command.ts';
+import { assertStatus, health, mustAppend, post } from '../../../harness/support/http/client.ts';
+import { ConsumerAt, idsOf } from '../../../harness/support/http/consumers.ts';
+import { PROCESSES } from '../../../harness/support/nodes/node-process.ts';
+import { OldRelease } from '../../../harness/support/nodes/old-release.ts';
+import { FAST, kill, type Member, processes } from '../../../harness/support/nodes/processes.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 /** The last release without delays. */
 const WITHOUT_DELAYS = '0.3.0';

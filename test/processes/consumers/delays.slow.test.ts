@@ -1,9 +1,9 @@
 /** Delays, pauses and resets on real members: forwarding, failovers and restarts. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { assertStatus, mustAppend } from '../../support/http/client.ts';
-import { ConsumerAt, idsOf, LONG_POLL, seqsOf } from '../../support/http/consumers.ts';
-import { processes } from '../../support/nodes/processes.ts';
+import { assertStatus, mustAppend } from '../../../harness/support/http/client.ts';
+import { ConsumerAt, idsOf, LONG_POLL, seqsOf } from '../../../harness/support/http/consumers.ts';
+import { processes } from '../../../harness/support/nodes/processes.ts';
 
 const HOUR_MS = 3_600_000;
 const THREE = { messages: ['m1', 'm2', 'm3'], w: 'majority' };

@@ -1,10 +1,10 @@
 /** The status of a message on a cluster: with a secondary that lags, without a majority, and after a failover. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { assertStatus, type HasUrl, mustAppend, setFaults } from '../../support/http/client.ts';
-import { ConsumerAt, idsOf } from '../../support/http/consumers.ts';
-import { newDiskCluster, startCluster, startElected } from '../../support/nodes/local.ts';
-import { waitFor } from '../../support/wait.ts';
+import { assertStatus, type HasUrl, mustAppend, setFaults } from '../../../harness/support/http/client.ts';
+import { ConsumerAt, idsOf } from '../../../harness/support/http/consumers.ts';
+import { newDiskCluster, startCluster, startElected } from '../../../harness/support/nodes/local.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 /** Retries the 503s of an election or a recovery. */
 function awaitState(node: HasUrl, seq: number): Promise<string> {

@@ -1,11 +1,11 @@
 /** A stuck message on real nodes: in the status, the metrics and the `consumers` command. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { runCommand } from '../../support/command.ts';
-import { indexedSegments, SMALL_SEGMENTS } from '../../support/disk/segment-files.ts';
-import { mustAppend, request } from '../../support/http/client.ts';
-import { ConsumerAt, idsOf, LONG_POLL } from '../../support/http/consumers.ts';
-import { processes } from '../../support/nodes/processes.ts';
+import { runCommand } from '../../../harness/support/command.ts';
+import { indexedSegments, SMALL_SEGMENTS } from '../../../harness/support/disk/segment-files.ts';
+import { mustAppend, request } from '../../../harness/support/http/client.ts';
+import { ConsumerAt, idsOf, LONG_POLL } from '../../../harness/support/http/consumers.ts';
+import { processes } from '../../../harness/support/nodes/processes.ts';
 
 /** Counts 100,000 bytes with its quotes, its comma and its offset. */
 const FILLER = { message: 'x'.repeat(100_000 - 7), w: 'all' };

@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { describe, it } from 'node:test';
-import { missingHistory } from '../../releases/history.ts';
-import { assertStatus, mustAppend } from '../../support/http/client.ts';
-import { ConsumerAt, type Delivery, idsOf, LONG_POLL } from '../../support/http/consumers.ts';
-import { type Member, newDiskCluster, startElected } from '../../support/nodes/local.ts';
-import { OldRelease } from '../../support/nodes/old-release.ts';
-import { type Member as ProcessMember, processes } from '../../support/nodes/processes.ts';
-import { waitFor } from '../../support/wait.ts';
+import { missingHistory } from '../../../harness/releases/history.ts';
+import { assertStatus, mustAppend } from '../../../harness/support/http/client.ts';
+import { ConsumerAt, type Delivery, idsOf, LONG_POLL } from '../../../harness/support/http/consumers.ts';
+import { type Member, newDiskCluster, startElected } from '../../../harness/support/nodes/local.ts';
+import { OldRelease } from '../../../harness/support/nodes/old-release.ts';
+import { type Member as ProcessMember, processes } from '../../../harness/support/nodes/processes.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 const keysOf = (deliveries: readonly Delivery[]) => deliveries.map((one) => one.idempotencyKey);
 

@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { missingHistory } from '../../releases/history.ts';
-import { assertStatus, mustAppend, request } from '../../support/http/client.ts';
-import { ConsumerAt, idsOf, LONG_POLL, seqsOf } from '../../support/http/consumers.ts';
-import { PROCESSES } from '../../support/nodes/node-process.ts';
-import { OldRelease } from '../../support/nodes/old-release.ts';
-import { type Member, processes } from '../../support/nodes/processes.ts';
-import { waitFor } from '../../support/wait.ts';
+import { missingHistory } from '../../../harness/releases/history.ts';
+import { assertStatus, mustAppend, request } from '../../../harness/support/http/client.ts';
+import { ConsumerAt, idsOf, LONG_POLL, seqsOf } from '../../../harness/support/http/consumers.ts';
+import { PROCESSES } from '../../../harness/support/nodes/node-process.ts';
+import { OldRelease } from '../../../harness/support/nodes/old-release.ts';
+import { type Member, processes } from '../../../harness/support/nodes/processes.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 /** The last release without rate limits. */
 const WITHOUT_RATES = '0.5.0';

@@ -1,12 +1,12 @@
 /** Replays and new filters on real members: forwarding, crashes and older versions. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { missingHistory } from '../../releases/history.ts';
-import { assertStatus, mustAppend } from '../../support/http/client.ts';
-import { ConsumerAt, idsOf, LONG_POLL, seqsOf } from '../../support/http/consumers.ts';
-import { PROCESSES } from '../../support/nodes/node-process.ts';
-import { OldRelease } from '../../support/nodes/old-release.ts';
-import { type Member, processes } from '../../support/nodes/processes.ts';
+import { missingHistory } from '../../../harness/releases/history.ts';
+import { assertStatus, mustAppend } from '../../../harness/support/http/client.ts';
+import { ConsumerAt, idsOf, LONG_POLL, seqsOf } from '../../../harness/support/http/consumers.ts';
+import { PROCESSES } from '../../../harness/support/nodes/node-process.ts';
+import { OldRelease } from '../../../harness/support/nodes/old-release.ts';
+import { type Member, processes } from '../../../harness/support/nodes/processes.ts';
 
 /** The last release without replays. */
 const WITHOUT_REPLAY = '0.4.0';

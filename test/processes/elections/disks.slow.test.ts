@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { renameSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { FORMATS, missingHistory } from '../../releases/history.ts';
+import { FORMATS, missingHistory } from '../../../harness/releases/history.ts';
 import {
   append,
   assertStatus,
@@ -14,13 +14,13 @@ import {
   setFaults,
   waitForLength,
   waitForMessages,
-} from '../../support/http/client.ts';
-import { OldRelease } from '../../support/nodes/old-release.ts';
-import { freePort } from '../../support/nodes/port.ts';
-import { kill, type Member, processes } from '../../support/nodes/processes.ts';
-import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
-import { urlAt } from '../../support/nodes/transport.ts';
-import { waitFor } from '../../support/wait.ts';
+} from '../../../harness/support/http/client.ts';
+import { OldRelease } from '../../../harness/support/nodes/old-release.ts';
+import { freePort } from '../../../harness/support/nodes/port.ts';
+import { kill, type Member, processes } from '../../../harness/support/nodes/processes.ts';
+import { SHORT_ELECTION_TIMEOUT } from '../../../harness/support/nodes/timeouts.ts';
+import { urlAt } from '../../../harness/support/nodes/transport.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 const TOKEN = 'the-token-of-members';
 

@@ -10,9 +10,9 @@ import {
   request,
   waitForLength,
   waitForMessages,
-} from '../../support/http/client.ts';
-import { type Member, processes } from '../../support/nodes/processes.ts';
-import { waitFor } from '../../support/wait.ts';
+} from '../../../harness/support/http/client.ts';
+import { type Member, processes } from '../../../harness/support/nodes/processes.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 /** Do not wait for a master. */
 const NO_WAIT = { prefer: 'wait=0' };

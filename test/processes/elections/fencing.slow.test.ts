@@ -14,10 +14,10 @@ import {
   untilHealth,
   waitForLength,
   waitForMessages,
-} from '../../support/http/client.ts';
-import { type Member, processes } from '../../support/nodes/processes.ts';
-import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
-import { waitFor } from '../../support/wait.ts';
+} from '../../../harness/support/http/client.ts';
+import { type Member, processes } from '../../../harness/support/nodes/processes.ts';
+import { SHORT_ELECTION_TIMEOUT } from '../../../harness/support/nodes/timeouts.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 const KEY = { 'idempotency-key': '"once"' };
 

@@ -9,12 +9,12 @@ import {
   mustAppend,
   waitForLength,
   waitForMessages,
-} from '../../support/http/client.ts';
-import { startElected } from '../../support/nodes/local.ts';
-import { processes } from '../../support/nodes/processes.ts';
-import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
-import { NEVER_MS } from '../../support/time.ts';
-import { waitFor } from '../../support/wait.ts';
+} from '../../../harness/support/http/client.ts';
+import { startElected } from '../../../harness/support/nodes/local.ts';
+import { processes } from '../../../harness/support/nodes/processes.ts';
+import { SHORT_ELECTION_TIMEOUT } from '../../../harness/support/nodes/timeouts.ts';
+import { NEVER_MS } from '../../../harness/support/time.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 const TOKEN = 'the-token-of-members';
 

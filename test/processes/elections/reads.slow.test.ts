@@ -4,9 +4,9 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { append, assertStatus, mustAppend, request } from '../../support/http/client.ts';
-import { type Member, startElected } from '../../support/nodes/local.ts';
-import { processes } from '../../support/nodes/processes.ts';
+import { append, assertStatus, mustAppend, request } from '../../../harness/support/http/client.ts';
+import { type Member, startElected } from '../../../harness/support/nodes/local.ts';
+import { processes } from '../../../harness/support/nodes/processes.ts';
 
 function read({ url }: Member, headers: Record<string, string> = {}) {
   return request(`${url}/messages?readConcern=linearizable`, { headers });

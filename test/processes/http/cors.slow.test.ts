@@ -4,9 +4,9 @@
  */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { messages } from '../../support/http/client.ts';
-import { sendFrom } from '../../support/http/cross-origin.ts';
-import { startElected } from '../../support/nodes/local.ts';
+import { messages } from '../../../harness/support/http/client.ts';
+import { sendFrom } from '../../../harness/support/http/cross-origin.ts';
+import { startElected } from '../../../harness/support/nodes/local.ts';
 
 it('a member accepts appends and handovers from the origins of other members only', async (t) => {
   const [, master, b, c] = await startElected(t);

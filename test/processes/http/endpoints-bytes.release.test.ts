@@ -5,12 +5,12 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
-import { append, frameOf, health, replicate, request } from '../../support/http/client.ts';
-import { openRaw } from '../../support/http/raw.ts';
-import { type NodeProcess, processes } from '../../support/nodes/processes.ts';
-import { peakMebibytes, residentMebibytes } from '../../support/nodes/usage.ts';
-import { isBun } from '../../support/runtime.ts';
-import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
+import { append, frameOf, health, replicate, request } from '../../../harness/support/http/client.ts';
+import { openRaw } from '../../../harness/support/http/raw.ts';
+import { type NodeProcess, processes } from '../../../harness/support/nodes/processes.ts';
+import { peakMebibytes, residentMebibytes } from '../../../harness/support/nodes/usage.ts';
+import { isBun } from '../../../harness/support/runtime.ts';
+import { DEADLINE_MS, waitFor } from '../../../harness/support/wait.ts';
 
 const skip = !existsSync('/proc');
 const MIB = 1024 * 1024;

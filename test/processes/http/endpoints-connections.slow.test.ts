@@ -3,14 +3,14 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { isInDepth } from '../../support/depth.ts';
-import { append, health, messages, mustAppend, request } from '../../support/http/client.ts';
-import { openRaw, type RawConnection, rawAppend } from '../../support/http/raw.ts';
-import { freePort } from '../../support/nodes/port.ts';
-import { type NodeProcess, processes } from '../../support/nodes/processes.ts';
-import { peakMebibytes, residentMebibytes } from '../../support/nodes/usage.ts';
-import { isBun } from '../../support/runtime.ts';
-import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
+import { isInDepth } from '../../../harness/support/depth.ts';
+import { append, health, messages, mustAppend, request } from '../../../harness/support/http/client.ts';
+import { openRaw, type RawConnection, rawAppend } from '../../../harness/support/http/raw.ts';
+import { freePort } from '../../../harness/support/nodes/port.ts';
+import { type NodeProcess, processes } from '../../../harness/support/nodes/processes.ts';
+import { peakMebibytes, residentMebibytes } from '../../../harness/support/nodes/usage.ts';
+import { isBun } from '../../../harness/support/runtime.ts';
+import { DEADLINE_MS, waitFor } from '../../../harness/support/wait.ts';
 
 const skip = !existsSync('/proc');
 /** For the costly tests of limits that no documented guarantee names. */

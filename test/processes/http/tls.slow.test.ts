@@ -7,12 +7,12 @@ import { copyFileSync, readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
-import { Authority, type CertificatePair } from '../../support/http/certificates.ts';
-import { health } from '../../support/http/client.ts';
-import { openRaw, rawAppend } from '../../support/http/raw.ts';
-import { FAST, processes } from '../../support/nodes/processes.ts';
-import { isBun } from '../../support/runtime.ts';
-import { waitFor } from '../../support/wait.ts';
+import { Authority, type CertificatePair } from '../../../harness/support/http/certificates.ts';
+import { health } from '../../../harness/support/http/client.ts';
+import { openRaw, rawAppend } from '../../../harness/support/http/raw.ts';
+import { FAST, processes } from '../../../harness/support/nodes/processes.ts';
+import { isBun } from '../../../harness/support/runtime.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 const tlsSettings = ({ certFile, keyFile }: CertificatePair) => ({
   TLS_CERT_FILE: certFile,

@@ -9,12 +9,12 @@ import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parse } from 'yaml';
 import { DEAD_MAX } from '../../../src/lib/protocol/consumers/limits.ts';
-import { APPLICATION_METRIC } from '../../deploy/promtool.ts';
-import { textOf } from '../../docs/pages.ts';
-import { runCommand } from '../../support/command.ts';
-import { damageEntry, indexedSegments, SMALL_SEGMENTS } from '../../support/disk/segment-files.ts';
-import { newTmpfs, withoutTmpfs } from '../../support/disk/tmpfs.ts';
-import { Authority } from '../../support/http/certificates.ts';
+import { APPLICATION_METRIC } from '../../../harness/deploy/promtool.ts';
+import { textOf } from '../../../harness/manual/pages.ts';
+import { runCommand } from '../../../harness/support/command.ts';
+import { damageEntry, indexedSegments, SMALL_SEGMENTS } from '../../../harness/support/disk/segment-files.ts';
+import { newTmpfs, withoutTmpfs } from '../../../harness/support/disk/tmpfs.ts';
+import { Authority } from '../../../harness/support/http/certificates.ts';
 import {
   append,
   assertStatus,
@@ -23,8 +23,8 @@ import {
   replicate,
   request,
   setFaults,
-} from '../../support/http/client.ts';
-import { ConsumerAt, idsOf, LONG_POLL } from '../../support/http/consumers.ts';
+} from '../../../harness/support/http/client.ts';
+import { ConsumerAt, idsOf, LONG_POLL } from '../../../harness/support/http/consumers.ts';
 import {
   kill,
   newDiskCluster,
@@ -33,14 +33,14 @@ import {
   startMembers,
   startRecovered,
   startSecondary,
-} from '../../support/nodes/local.ts';
-import { SMALL_DISK } from '../../support/nodes/node-process.ts';
-import { processes } from '../../support/nodes/processes.ts';
-import { SHORT_HEARTBEAT_TIMEOUT } from '../../support/nodes/timeouts.ts';
-import { waitFor } from '../../support/wait.ts';
-import { backUp, newBackupPath } from '../backup/support.ts';
-import { fill } from '../storage/large-log-support.ts';
-import { atLeast, MetricChecks } from './metric-checks.ts';
+} from '../../../harness/support/nodes/local.ts';
+import { SMALL_DISK } from '../../../harness/support/nodes/node-process.ts';
+import { processes } from '../../../harness/support/nodes/processes.ts';
+import { SHORT_HEARTBEAT_TIMEOUT } from '../../../harness/support/nodes/timeouts.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
+import { backUp, newBackupPath } from '../../../harness/backup/support.ts';
+import { fill } from '../../../harness/server/storage/large-log-support.ts';
+import { atLeast, MetricChecks } from '../../../harness/monitoring/metric-checks.ts';
 
 const MIB = 2 ** 20;
 const HOUR_MS = 3_600_000;

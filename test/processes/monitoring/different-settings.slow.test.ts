@@ -1,14 +1,14 @@
 /** Settings that would harm only after a failover are reported before it. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { serve } from '../../lib/server/replication/serve.ts';
-import { missingHistory, NEWEST } from '../../releases/history.ts';
-import { runCommand } from '../../support/command.ts';
-import { type HasUrl, health, request } from '../../support/http/client.ts';
-import { startCluster, startElected, startMaster } from '../../support/nodes/local.ts';
-import { OldRelease } from '../../support/nodes/old-release.ts';
-import { processes } from '../../support/nodes/processes.ts';
-import { waitFor } from '../../support/wait.ts';
+import { serve } from '../../../harness/server/replication/serve.ts';
+import { missingHistory, NEWEST } from '../../../harness/releases/history.ts';
+import { runCommand } from '../../../harness/support/command.ts';
+import { type HasUrl, health, request } from '../../../harness/support/http/client.ts';
+import { startCluster, startElected, startMaster } from '../../../harness/support/nodes/local.ts';
+import { OldRelease } from '../../../harness/support/nodes/old-release.ts';
+import { processes } from '../../../harness/support/nodes/processes.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 const TOKENS = { API_TOKEN: 'secret-for-all', APPEND_TOKEN: 'secret-to-append' };
 

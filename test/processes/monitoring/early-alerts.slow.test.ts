@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { withoutPromtool } from '../../deploy/promtool.ts';
-import { newTmpfs, withoutTmpfs } from '../../support/disk/tmpfs.ts';
+import { withoutPromtool } from '../../../harness/deploy/promtool.ts';
+import { newTmpfs, withoutTmpfs } from '../../../harness/support/disk/tmpfs.ts';
 import { JobRun, PERIOD_STEPS, RETENTION_SETTINGS } from './job-run.ts';
 
 const MIB = 2 ** 20;

@@ -1,17 +1,17 @@
 /** The `/health` event stream and the master's fault forwarding, as the web UI uses them. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { assertStatus, type HasUrl, mustAppend, put, request } from '../../support/http/client.ts';
-import { type EventReader, watch } from '../../support/http/events.ts';
+import { assertStatus, type HasUrl, mustAppend, put, request } from '../../../harness/support/http/client.ts';
+import { type EventReader, watch } from '../../../harness/support/http/events.ts';
 import {
   FAST,
   startCluster,
   startMaster,
   startRecovered,
   startSecondary,
-} from '../../support/nodes/local.ts';
-import { freePort } from '../../support/nodes/port.ts';
-import { waitFor } from '../../support/wait.ts';
+} from '../../../harness/support/nodes/local.ts';
+import { freePort } from '../../../harness/support/nodes/port.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 // biome-ignore lint/suspicious/noExplicitAny: tests inspect bodies of any shape
 const snapshots = (reader: EventReader): any[] => reader.events.map(({ data }) => JSON.parse(data));

@@ -7,11 +7,11 @@ import {
   health,
   messages,
   mustAppend,
-} from '../../support/http/client.ts';
-import { FakeSecondary } from '../../support/http/fake-secondary.ts';
-import { FAST, startCluster, startRecovered, startSecondary } from '../../support/nodes/local.ts';
-import { processes } from '../../support/nodes/processes.ts';
-import { waitFor } from '../../support/wait.ts';
+} from '../../../harness/support/http/client.ts';
+import { FakeSecondary } from '../../../harness/support/http/fake-secondary.ts';
+import { FAST, startCluster, startRecovered, startSecondary } from '../../../harness/support/nodes/local.ts';
+import { processes } from '../../../harness/support/nodes/processes.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 /** Waits until the master reports these statuses for its secondaries. */
 const untilStatuses = (master: HasUrl, statuses: string) =>

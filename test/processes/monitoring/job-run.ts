@@ -5,12 +5,12 @@
 import assert from 'node:assert/strict';
 import { appendFileSync, writeFileSync } from 'node:fs';
 import type { TestContext } from 'node:test';
-import { AlertRecorder } from '../../deploy/alert-recorder.ts';
-import { newDirectory } from '../../support/directory.ts';
-import { append, type HasUrl, request } from '../../support/http/client.ts';
-import { ConsumerAt, idsOf } from '../../support/http/consumers.ts';
-import { type Environment, processes } from '../../support/nodes/processes.ts';
-import { waitFor } from '../../support/wait.ts';
+import { AlertRecorder } from '../../../harness/deploy/alert-recorder.ts';
+import { newDirectory } from '../../../harness/support/directory.ts';
+import { append, type HasUrl, request } from '../../../harness/support/http/client.ts';
+import { ConsumerAt, idsOf } from '../../../harness/support/http/consumers.ts';
+import { type Environment, processes } from '../../../harness/support/nodes/processes.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 /** Each of the retention settings keeps the jobs of this many steps. */
 export const PERIOD_STEPS = 30;
@@ -20,7 +20,7 @@ const PERIOD_JOBS = PERIOD_STEPS * STEP_JOBS;
 /** A message counts as its letters plus this. */
 const OVERHEAD_BYTES = 7;
 const YEAR_MS = 365 * 24 * 3_600_000;
-const PRELOAD_URL = new URL('stepped-machine.mjs', import.meta.url).href;
+const PRELOAD_URL = new URL('../../../harness/monitoring/stepped-machine.mjs', import.meta.url).href;
 
 export const RETENTION_SETTINGS = ['RETAIN_MS', 'RETAIN_BYTES', 'RETAIN_MESSAGES'] as const;
 

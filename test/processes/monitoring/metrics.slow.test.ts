@@ -11,10 +11,10 @@ import {
   put,
   replicate,
   request,
-} from '../../support/http/client.ts';
-import { startCluster, startSecondary } from '../../support/nodes/local.ts';
-import { processes } from '../../support/nodes/processes.ts';
-import { waitFor } from '../../support/wait.ts';
+} from '../../../harness/support/http/client.ts';
+import { startCluster, startSecondary } from '../../../harness/support/nodes/local.ts';
+import { processes } from '../../../harness/support/nodes/processes.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 const hasPromtool = spawnSync('promtool', ['--version']).status === 0;
 const skip = hasPromtool ? false : 'promtool is not installed';

@@ -1,10 +1,10 @@
 /** Request ids and traces, which correlate a response with the logs of several nodes. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { append, mustAppend, request } from '../../support/http/client.ts';
-import { openRaw } from '../../support/http/raw.ts';
-import { type RunningNode, startCluster, startMaster } from '../../support/nodes/local.ts';
-import { waitFor } from '../../support/wait.ts';
+import { append, mustAppend, request } from '../../../harness/support/http/client.ts';
+import { openRaw } from '../../../harness/support/http/raw.ts';
+import { type RunningNode, startCluster, startMaster } from '../../../harness/support/nodes/local.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 const TRACE = '4bf92f3577b34da6a3ce929d0e0e4736';
 const traceparent = (flags: string) => `00-${TRACE}-00f067aa0ba902b7-${flags}`;

@@ -1,9 +1,9 @@
 /** A relay whose pool has a connection with an open transaction. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { OutboxRig, sharePostgres } from '../../support/outbox.ts';
-import { skipWithoutPostgres } from '../../support/postgres.ts';
-import { waitFor } from '../../support/wait.ts';
+import { OutboxRig, sharePostgres } from '../../../harness/support/outbox.ts';
+import { skipWithoutPostgres } from '../../../harness/support/postgres.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 describe('a relay', { skip: skipWithoutPostgres, concurrency: 3 }, () => {
   const postgres = sharePostgres();

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { EventLog, event } from '../../../src/events.ts';
-import { OutboxRig, sharePostgres } from '../../support/outbox.ts';
-import { skipWithoutPostgres } from '../../support/postgres.ts';
-import { waitFor } from '../../support/wait.ts';
+import { OutboxRig, sharePostgres } from '../../../harness/support/outbox.ts';
+import { skipWithoutPostgres } from '../../../harness/support/postgres.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 describe('the outbox', { skip: skipWithoutPostgres }, () => {
   const postgres = sharePostgres();

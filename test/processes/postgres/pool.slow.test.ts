@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { QueryResult } from 'pg';
 import { type Driver, Outbox, type Queryable } from '../../../src/postgres.ts';
-import { OutboxRig, sharePostgres } from '../../support/outbox.ts';
-import { skipWithoutPostgres } from '../../support/postgres.ts';
-import { waitFor } from '../../support/wait.ts';
+import { OutboxRig, sharePostgres } from '../../../harness/support/outbox.ts';
+import { skipWithoutPostgres } from '../../../harness/support/postgres.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 type Convert = (result: QueryResult) => unknown;
 

@@ -4,17 +4,17 @@ import { describe, test } from 'node:test';
 import pg from 'pg';
 import { ProblemError, type ReplicatedLogClient } from '../../../src/client.ts';
 import { Outbox, type Queryable } from '../../../src/postgres.ts';
-import { startProxy } from '../../support/http/http-proxy.ts';
-import { startDegraded } from '../../support/nodes/local.ts';
-import { OutboxRig, sharePostgres } from '../../support/outbox.ts';
+import { startProxy } from '../../../harness/support/http/http-proxy.ts';
+import { startDegraded } from '../../../harness/support/nodes/local.ts';
+import { OutboxRig, sharePostgres } from '../../../harness/support/outbox.ts';
 import {
   skipWithoutPgBouncer,
   skipWithoutPostgres,
   startPgBouncer,
   startPostgres,
-} from '../../support/postgres.ts';
-import { range } from '../../support/range.ts';
-import { waitFor } from '../../support/wait.ts';
+} from '../../../harness/support/postgres.ts';
+import { range } from '../../../harness/support/range.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 const listMessages = (count: number) => range(1, count).map((index) => `m${index}`);
 

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { Outbox, type Queryable } from '../../../src/postgres.ts';
-import { textOf } from '../../docs/pages.ts';
-import { OutboxRig, sharePostgres } from '../../support/outbox.ts';
-import { runTool, skipWithoutPostgres } from '../../support/postgres.ts';
-import { range } from '../../support/range.ts';
-import { waitFor } from '../../support/wait.ts';
+import { textOf } from '../../../harness/manual/pages.ts';
+import { OutboxRig, sharePostgres } from '../../../harness/support/outbox.ts';
+import { runTool, skipWithoutPostgres } from '../../../harness/support/postgres.ts';
+import { range } from '../../../harness/support/range.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 const emptyTables = (rig: OutboxRig) =>
   rig.pool.query(`TRUNCATE ${rig.table}, ${rig.relayTable} RESTART IDENTITY`);

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
 import { Outbox } from '../../../src/postgres.ts';
-import { OutboxRig, sharePostgres } from '../../support/outbox.ts';
-import { skipWithoutPostgres, startReplica } from '../../support/postgres.ts';
-import { splitReads } from '../../support/split-reads.ts';
-import { waitFor } from '../../support/wait.ts';
+import { OutboxRig, sharePostgres } from '../../../harness/support/outbox.ts';
+import { skipWithoutPostgres, startReplica } from '../../../harness/support/postgres.ts';
+import { splitReads } from '../../../harness/support/split-reads.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 describe('an outbox with a stale replica', { skip: skipWithoutPostgres }, () => {
   const postgres = sharePostgres();

@@ -1,10 +1,10 @@
 /** Which rows a relay sends again when the log is restored or replaced. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { OutboxRig, sharePostgres } from '../../support/outbox.ts';
-import { skipWithoutPostgres } from '../../support/postgres.ts';
-import { range } from '../../support/range.ts';
-import { waitFor } from '../../support/wait.ts';
+import { OutboxRig, sharePostgres } from '../../../harness/support/outbox.ts';
+import { skipWithoutPostgres } from '../../../harness/support/postgres.ts';
+import { range } from '../../../harness/support/range.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 describe('an outbox at another log', { skip: skipWithoutPostgres, concurrency: 2 }, () => {
   const postgres = sharePostgres();

@@ -1,10 +1,10 @@
 /** The application's transactions beside a relay: order, names, and who waits for whom. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { OutboxRig, sharePostgres } from '../../support/outbox.ts';
-import { skipWithoutPostgres } from '../../support/postgres.ts';
-import { range } from '../../support/range.ts';
-import { waitFor } from '../../support/wait.ts';
+import { OutboxRig, sharePostgres } from '../../../harness/support/outbox.ts';
+import { skipWithoutPostgres } from '../../../harness/support/postgres.ts';
+import { range } from '../../../harness/support/range.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 describe('transactions with an outbox', { skip: skipWithoutPostgres, concurrency: 4 }, () => {
   const postgres = sharePostgres();

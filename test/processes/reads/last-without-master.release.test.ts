@@ -1,8 +1,8 @@
 /** `last=N` while the master is down or read-only: a complete node serves it, and a deposed master does not. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { serveSecondary } from '../../lib/server/replication/secondary-server.ts';
-import { newDirectory } from '../../support/directory.ts';
+import { serveSecondary } from '../../../harness/server/replication/secondary-server.ts';
+import { newDirectory } from '../../../harness/support/directory.ts';
 import {
   append,
   assertStatus,
@@ -11,11 +11,11 @@ import {
   request,
   untilHealth,
   waitForMessages,
-} from '../../support/http/client.ts';
-import { follow } from '../../support/http/events.ts';
-import { isClusterHealthy, processes } from '../../support/nodes/processes.ts';
-import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
-import { waitFor } from '../../support/wait.ts';
+} from '../../../harness/support/http/client.ts';
+import { follow } from '../../../harness/support/http/events.ts';
+import { isClusterHealthy, processes } from '../../../harness/support/nodes/processes.ts';
+import { SHORT_ELECTION_TIMEOUT } from '../../../harness/support/nodes/timeouts.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 const LOG = ['a', 'b', 'c'];
 

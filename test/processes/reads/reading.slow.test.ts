@@ -1,13 +1,13 @@
 /** Majority reads, many concurrent tails, and closing tails on shutdown. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { mustAppend, put, request } from '../../support/http/client.ts';
-import { follow, watch } from '../../support/http/events.ts';
-import { ENDLESS_DRAIN, stopWithoutDrain } from '../../support/nodes/drain.ts';
-import { startCluster } from '../../support/nodes/local.ts';
-import { processes } from '../../support/nodes/processes.ts';
-import { range } from '../../support/range.ts';
-import { waitFor } from '../../support/wait.ts';
+import { mustAppend, put, request } from '../../../harness/support/http/client.ts';
+import { follow, watch } from '../../../harness/support/http/events.ts';
+import { ENDLESS_DRAIN, stopWithoutDrain } from '../../../harness/support/nodes/drain.ts';
+import { startCluster } from '../../../harness/support/nodes/local.ts';
+import { processes } from '../../../harness/support/nodes/processes.ts';
+import { range } from '../../../harness/support/range.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 describe('readConcern=majority', () => {
   it('returns only entries that a majority stores, on every node', async (t) => {

@@ -7,10 +7,10 @@ import {
   mustAppend,
   request,
   waitForMessages,
-} from '../../support/http/client.ts';
-import { FAST, processes } from '../../support/nodes/processes.ts';
-import { SHORT_HEARTBEAT_TIMEOUT } from '../../support/nodes/timeouts.ts';
-import { waitFor } from '../../support/wait.ts';
+} from '../../../harness/support/http/client.ts';
+import { FAST, processes } from '../../../harness/support/nodes/processes.ts';
+import { SHORT_HEARTBEAT_TIMEOUT } from '../../../harness/support/nodes/timeouts.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 async function staleMetric(node: HasUrl): Promise<string | undefined> {
   const { body } = await request(`${node.url}/metrics`);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { SMALL_SEGMENTS } from '../../support/disk/segment-files.ts';
+import { SMALL_SEGMENTS } from '../../../harness/support/disk/segment-files.ts';
 import {
   append,
   assertStatus,
@@ -14,13 +14,13 @@ import {
   request,
   setFaults,
   untilHealth,
-} from '../../support/http/client.ts';
-import { follow } from '../../support/http/events.ts';
-import { kill, startCluster, startElected, startRecovered } from '../../support/nodes/local.ts';
-import { processes } from '../../support/nodes/processes.ts';
-import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
-import { range } from '../../support/range.ts';
-import { waitFor } from '../../support/wait.ts';
+} from '../../../harness/support/http/client.ts';
+import { follow } from '../../../harness/support/http/events.ts';
+import { kill, startCluster, startElected, startRecovered } from '../../../harness/support/nodes/local.ts';
+import { processes } from '../../../harness/support/nodes/processes.ts';
+import { SHORT_ELECTION_TIMEOUT } from '../../../harness/support/nodes/timeouts.ts';
+import { range } from '../../../harness/support/range.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 const NDJSON = 'application/x-ndjson';
 const claim = (name: string) => ({ message: name, tags: [name], unless: { tags: [name] } });

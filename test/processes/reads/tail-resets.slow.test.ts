@@ -4,10 +4,10 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { health, mustAppend, put, replicate } from '../../support/http/client.ts';
-import { follow } from '../../support/http/events.ts';
-import { FAST, startCluster, startRecovered, startSecondary } from '../../support/nodes/local.ts';
-import { waitFor } from '../../support/wait.ts';
+import { health, mustAppend, put, replicate } from '../../../harness/support/http/client.ts';
+import { follow } from '../../../harness/support/http/events.ts';
+import { FAST, startCluster, startRecovered, startSecondary } from '../../../harness/support/nodes/local.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 describe('a tail that reconnects', () => {
   it('to a cluster that lost its memory gets an immediate reset and then the whole new log', async (t) => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { append, messages } from '../../support/http/client.ts';
-import { startCluster, waitForSameLog } from '../../support/nodes/local.ts';
-import { range } from '../../support/range.ts';
+import { append, messages } from '../../../harness/support/http/client.ts';
+import { startCluster, waitForSameLog } from '../../../harness/support/nodes/local.ts';
+import { range } from '../../../harness/support/range.ts';
 
 describe('a secondary catches up', () => {
   it('without duplicates when its acks are lost or it fails at random', async (t) => {

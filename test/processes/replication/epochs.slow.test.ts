@@ -1,10 +1,10 @@
 /** Epochs on real nodes: very many of them, and the maximum epoch. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { makeManyEpochs } from '../../support/disk/many-epochs.ts';
-import { append, health, messages, replicate, request } from '../../support/http/client.ts';
-import { FAST, startRecovered, startSecondary } from '../../support/nodes/local.ts';
-import { processes } from '../../support/nodes/processes.ts';
+import { makeManyEpochs } from '../../../harness/support/disk/many-epochs.ts';
+import { append, health, messages, replicate, request } from '../../../harness/support/http/client.ts';
+import { FAST, startRecovered, startSecondary } from '../../../harness/support/nodes/local.ts';
+import { processes } from '../../../harness/support/nodes/processes.ts';
 
 const LAST = 2 ** 48;
 

@@ -5,13 +5,13 @@
 import assert from 'node:assert/strict';
 import { cpSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { newDirectory } from '../../support/directory.ts';
-import { append, health, messages, request } from '../../support/http/client.ts';
-import { type Member, type Members, newMembers, startMembers } from '../../support/nodes/local.ts';
-import { processes } from '../../support/nodes/processes.ts';
-import { ELECTION, SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
-import { urlAt } from '../../support/nodes/transport.ts';
-import { waitFor } from '../../support/wait.ts';
+import { newDirectory } from '../../../harness/support/directory.ts';
+import { append, health, messages, request } from '../../../harness/support/http/client.ts';
+import { type Member, type Members, newMembers, startMembers } from '../../../harness/support/nodes/local.ts';
+import { processes } from '../../../harness/support/nodes/processes.ts';
+import { ELECTION, SHORT_ELECTION_TIMEOUT } from '../../../harness/support/nodes/timeouts.ts';
+import { urlAt } from '../../../harness/support/nodes/transport.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 /**
  * Checks that the cluster still replicates appends to every node, with the same master and members.

@@ -1,12 +1,12 @@
 /** A member's address in `MEMBERS` does not lead to it for a while, as when DNS is late. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { FaultyProxy } from '../../chaos/clusters/proxy.ts';
-import { append, request } from '../../support/http/client.ts';
-import { freePort } from '../../support/nodes/port.ts';
-import { type Member, processes } from '../../support/nodes/processes.ts';
-import { urlAt } from '../../support/nodes/transport.ts';
-import { waitFor } from '../../support/wait.ts';
+import { FaultyProxy } from '../../../harness/chaos/clusters/proxy.ts';
+import { append, request } from '../../../harness/support/http/client.ts';
+import { freePort } from '../../../harness/support/nodes/port.ts';
+import { type Member, processes } from '../../../harness/support/nodes/processes.ts';
+import { urlAt } from '../../../harness/support/nodes/transport.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 /** A member announces its address after five election timeouts without a master. */
 const ANNOUNCE_SOON = { ELECTION_TIMEOUT_MS: 1000 };

@@ -1,7 +1,7 @@
 /** The injected fault `partitionMs`, on running nodes. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { missingHistory } from '../../releases/history.ts';
+import { missingHistory } from '../../../harness/releases/history.ts';
 import {
   append,
   assertStatus,
@@ -14,11 +14,11 @@ import {
   setFaults,
   untilHealth,
   waitForMessages,
-} from '../../support/http/client.ts';
-import { FAST, startCluster, startElected, startMaster } from '../../support/nodes/local.ts';
-import { OldRelease } from '../../support/nodes/old-release.ts';
-import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
-import { waitFor } from '../../support/wait.ts';
+} from '../../../harness/support/http/client.ts';
+import { FAST, startCluster, startElected, startMaster } from '../../../harness/support/nodes/local.ts';
+import { OldRelease } from '../../../harness/support/nodes/old-release.ts';
+import { SHORT_ELECTION_TIMEOUT } from '../../../harness/support/nodes/timeouts.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 const WITH_FAULTS = { master: { FAULT_INJECTION: true } };
 const NO_FAULTS = { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 };

@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import { copyFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { Authority } from '../../support/http/certificates.ts';
-import { append, health, post, request } from '../../support/http/client.ts';
-import { freePorts } from '../../support/nodes/port.ts';
-import { type Member, processes } from '../../support/nodes/processes.ts';
-import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
-import { isTls } from '../../support/nodes/transport.ts';
-import { isBun } from '../../support/runtime.ts';
-import { waitFor } from '../../support/wait.ts';
+import { Authority } from '../../../harness/support/http/certificates.ts';
+import { append, health, post, request } from '../../../harness/support/http/client.ts';
+import { freePorts } from '../../../harness/support/nodes/port.ts';
+import { type Member, processes } from '../../../harness/support/nodes/processes.ts';
+import { SHORT_ELECTION_TIMEOUT } from '../../../harness/support/nodes/timeouts.ts';
+import { isTls } from '../../../harness/support/nodes/transport.ts';
+import { isBun } from '../../../harness/support/runtime.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 /**
  * A member announces its address after five election timeouts without a master. An election that a

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { newDirectory } from '../../support/directory.ts';
+import { newDirectory } from '../../../harness/support/directory.ts';
 import {
   append,
   assertStatus,
@@ -11,8 +11,8 @@ import {
   request,
   setFaults,
   untilHealth,
-} from '../../support/http/client.ts';
-import { FakeSecondary, HONEST } from '../../support/http/fake-secondary.ts';
+} from '../../../harness/support/http/client.ts';
+import { FakeSecondary, HONEST } from '../../../harness/support/http/fake-secondary.ts';
 import {
   FAST,
   isClusterHealthy,
@@ -21,10 +21,10 @@ import {
   startRecovered,
   startSecondary,
   waitForSameLog,
-} from '../../support/nodes/local.ts';
-import { freePort } from '../../support/nodes/port.ts';
-import { processes } from '../../support/nodes/processes.ts';
-import { waitFor } from '../../support/wait.ts';
+} from '../../../harness/support/nodes/local.ts';
+import { freePort } from '../../../harness/support/nodes/port.ts';
+import { processes } from '../../../harness/support/nodes/processes.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 describe('a restarted master', () => {
   it('recovers every message and idempotency key, on another port, in the next epoch', async (t) => {

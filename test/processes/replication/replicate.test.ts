@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { acks, frameOf, health, messages, replicate, request } from '../../support/http/client.ts';
-import { openRaw } from '../../support/http/raw.ts';
-import { ENDLESS_DRAIN, stopWithoutDrain } from '../../support/nodes/drain.ts';
-import { startSecondary } from '../../support/nodes/local.ts';
-import { processes } from '../../support/nodes/processes.ts';
-import { waitFor } from '../../support/wait.ts';
+import { acks, frameOf, health, messages, replicate, request } from '../../../harness/support/http/client.ts';
+import { openRaw } from '../../../harness/support/http/raw.ts';
+import { ENDLESS_DRAIN, stopWithoutDrain } from '../../../harness/support/nodes/drain.ts';
+import { startSecondary } from '../../../harness/support/nodes/local.ts';
+import { processes } from '../../../harness/support/nodes/processes.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 /** Opens a replication stream with one frame and these chunks, and waits for the first ack. */
 async function openStream(t: TestContext, node: { readonly port: number }, ...pieces: string[]) {

@@ -2,17 +2,17 @@
 import assert from 'node:assert/strict';
 import { cpSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
-import { newDirectory } from '../../support/directory.ts';
+import { newDirectory } from '../../../harness/support/directory.ts';
 import {
   health,
   messages,
   mustAppend,
   untilHealth,
   waitForMessages,
-} from '../../support/http/client.ts';
-import { freePort } from '../../support/nodes/port.ts';
-import { FAST, processes } from '../../support/nodes/processes.ts';
-import { waitFor } from '../../support/wait.ts';
+} from '../../../harness/support/http/client.ts';
+import { freePort } from '../../../harness/support/nodes/port.ts';
+import { FAST, processes } from '../../../harness/support/nodes/processes.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 const FOLLOWS_PRODUCTION = /s2 follows a live master: master; check that SECONDARIES/;
 

@@ -4,11 +4,11 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { FaultyProxy } from '../../chaos/clusters/proxy.ts';
-import { append, health, mustAppend } from '../../support/http/client.ts';
-import { FAST, processes } from '../../support/nodes/processes.ts';
-import { waitForSameLog } from '../../support/nodes/starters.ts';
-import { waitFor } from '../../support/wait.ts';
+import { FaultyProxy } from '../../../harness/chaos/clusters/proxy.ts';
+import { append, health, mustAppend } from '../../../harness/support/http/client.ts';
+import { FAST, processes } from '../../../harness/support/nodes/processes.ts';
+import { waitForSameLog } from '../../../harness/support/nodes/starters.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 const KEY = { 'idempotency-key': 'one frame' };
 

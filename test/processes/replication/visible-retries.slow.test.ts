@@ -1,9 +1,9 @@
 /** Retries and duplicates in the master's `/health`, and what it reports while it recovers. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { health, mustAppend, setFaults, untilHealth } from '../../support/http/client.ts';
-import { FAST, startCluster, startMaster, startRecovered } from '../../support/nodes/local.ts';
-import { waitFor } from '../../support/wait.ts';
+import { health, mustAppend, setFaults, untilHealth } from '../../../harness/support/http/client.ts';
+import { FAST, startCluster, startMaster, startRecovered } from '../../../harness/support/nodes/local.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 describe("a secondary in the master's /health", () => {
   it('keeps its failed deliveries and duplicates after the retries have succeeded', async (t) => {

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { copyProject } from '../../deploy/tarball.ts';
-import { openNode, PINNED_NODE } from '../../platforms/platforms.ts';
-import { CommandRun } from '../../support/command.ts';
-import { newDirectory } from '../../support/directory.ts';
-import { startCluster, startSecondary } from '../../support/nodes/local.ts';
+import { copyProject } from '../../../harness/deploy/tarball.ts';
+import { openNode, PINNED_NODE } from '../../../harness/platforms/platforms.ts';
+import { CommandRun } from '../../../harness/support/command.ts';
+import { newDirectory } from '../../../harness/support/directory.ts';
+import { startCluster, startSecondary } from '../../../harness/support/nodes/local.ts';
 
 /** Returns a function that runs the installed command. A TypeScript loader would reach the limit first. */
 async function installLimited(t: TestContext, nodeVersion: string) {

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { CommandRun } from '../../support/command.ts';
+import { CommandRun } from '../../../harness/support/command.ts';
 import {
   append,
   assertStatus,
   health,
   messages,
   waitForMessages,
-} from '../../support/http/client.ts';
-import { openRaw, rawAppend } from '../../support/http/raw.ts';
-import { ENDLESS_DRAIN, stopWithoutDrain } from '../../support/nodes/drain.ts';
-import { type Environment, NodeProcess, processes } from '../../support/nodes/processes.ts';
-import { isBun, programOf } from '../../support/runtime.ts';
-import { waitFor } from '../../support/wait.ts';
+} from '../../../harness/support/http/client.ts';
+import { openRaw, rawAppend } from '../../../harness/support/http/raw.ts';
+import { ENDLESS_DRAIN, stopWithoutDrain } from '../../../harness/support/nodes/drain.ts';
+import { type Environment, NodeProcess, processes } from '../../../harness/support/nodes/processes.ts';
+import { isBun, programOf } from '../../../harness/support/runtime.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 describe('startup', () => {
   it('exits with 78 and prints one line per configuration error', async () => {

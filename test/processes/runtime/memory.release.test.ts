@@ -7,11 +7,11 @@ import { existsSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { append, health } from '../../support/http/client.ts';
-import { processes } from '../../support/nodes/processes.ts';
-import { residentMebibytes } from '../../support/nodes/usage.ts';
-import { commandOf, isBun } from '../../support/runtime.ts';
-import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
+import { append, health } from '../../../harness/support/http/client.ts';
+import { processes } from '../../../harness/support/nodes/processes.ts';
+import { residentMebibytes } from '../../../harness/support/nodes/usage.ts';
+import { commandOf, isBun } from '../../../harness/support/runtime.ts';
+import { DEADLINE_MS, waitFor } from '../../../harness/support/wait.ts';
 
 const FILLER = fileURLToPath(new URL('./fill-replica.ts', import.meta.url));
 const MEBIBYTE = 2 ** 20;

@@ -7,8 +7,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { CommandRun } from '../../support/command.ts';
-import { isBun, programOf } from '../../support/runtime.ts';
+import { CommandRun } from '../../../harness/support/command.ts';
+import { isBun, programOf } from '../../../harness/support/runtime.ts';
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 const sourceOf = (path: string) => readFileSync(join(ROOT, path), 'utf8');

@@ -4,11 +4,11 @@
  */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { Dice } from '../../lib/support.ts';
-import { append, type HasUrl, health, request } from '../../support/http/client.ts';
-import { ConsumerAt, idsOf, LONG_POLL, seqsOf } from '../../support/http/consumers.ts';
-import { range } from '../../support/range.ts';
-import { CountedMaster, type Work } from '../../support/work/work.ts';
+import { Dice } from '../../../harness/server/support.ts';
+import { append, type HasUrl, health, request } from '../../../harness/support/http/client.ts';
+import { ConsumerAt, idsOf, LONG_POLL, seqsOf } from '../../../harness/support/http/consumers.ts';
+import { range } from '../../../harness/support/range.ts';
+import { CountedMaster, type Work } from '../../../harness/support/work/work.ts';
 
 const TURN_MAX: Work = { blocks: 32, blockingReads: 32, searchSteps: 4096 };
 

@@ -9,7 +9,7 @@ import {
   indexedSegments,
   type SealedSegment,
   SMALL_SEGMENTS,
-} from '../../support/disk/segment-files.ts';
+} from '../../../harness/support/disk/segment-files.ts';
 import {
   append,
   assertStatus,
@@ -19,11 +19,11 @@ import {
   mustAppend,
   request,
   untilHealth,
-} from '../../support/http/client.ts';
-import { follow } from '../../support/http/events.ts';
-import { kill, type NodeProcess, processes } from '../../support/nodes/processes.ts';
-import { waitFor } from '../../support/wait.ts';
-import { assertSame, fill, metric, ndjson, retryBatch, textsFrom } from './large-log-support.ts';
+} from '../../../harness/support/http/client.ts';
+import { follow } from '../../../harness/support/http/events.ts';
+import { kill, type NodeProcess, processes } from '../../../harness/support/nodes/processes.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
+import { assertSame, fill, metric, ndjson, retryBatch, textsFrom } from '../../../harness/server/storage/large-log-support.ts';
 
 const COUNT = 1000;
 /** The damaged entry. It is in the second of three sealed segments. */

@@ -4,11 +4,11 @@
  */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { call } from '../../chaos/http.ts';
-import { Dice } from '../../lib/support.ts';
-import { messages } from '../../support/http/client.ts';
-import { kill, processes } from '../../support/nodes/processes.ts';
-import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
+import { call } from '../../../harness/chaos/http.ts';
+import { Dice } from '../../../harness/server/support.ts';
+import { messages } from '../../../harness/support/http/client.ts';
+import { kill, processes } from '../../../harness/support/nodes/processes.ts';
+import { DEADLINE_MS, waitFor } from '../../../harness/support/wait.ts';
 
 const ROUNDS = 5;
 const CONNECTIONS = 4;

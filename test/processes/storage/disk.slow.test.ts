@@ -9,10 +9,10 @@ import {
   replicate,
   request,
   waitForLength,
-} from '../../support/http/client.ts';
-import { SMALL_DISK } from '../../support/nodes/node-process.ts';
-import { kill, processes } from '../../support/nodes/processes.ts';
-import { waitFor } from '../../support/wait.ts';
+} from '../../../harness/support/http/client.ts';
+import { SMALL_DISK } from '../../../harness/support/nodes/node-process.ts';
+import { kill, processes } from '../../../harness/support/nodes/processes.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 const keyed = { 'idempotency-key': '"one"' };
 const batched = { 'idempotency-key': '"batch"' };

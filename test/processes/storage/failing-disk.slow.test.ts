@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { SMALL_SEGMENTS } from '../../support/disk/segment-files.ts';
-import { append, health, messages, mustAppend, waitForLength } from '../../support/http/client.ts';
-import { processes } from '../../support/nodes/processes.ts';
-import { waitFor } from '../../support/wait.ts';
+import { SMALL_SEGMENTS } from '../../../harness/support/disk/segment-files.ts';
+import { append, health, messages, mustAppend, waitForLength } from '../../../harness/support/http/client.ts';
+import { processes } from '../../../harness/support/nodes/processes.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
-const READ_ONLY_URL = new URL('../../support/disk/read-only-disk.mjs', import.meta.url).href;
+const READ_ONLY_URL = new URL('../../../harness/support/disk/read-only-disk.mjs', import.meta.url).href;
 const BATCH = Array<string>(30).fill('x'.repeat(10_000));
 
 describe('an elected master whose file system turns read-only', () => {

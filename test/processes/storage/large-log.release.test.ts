@@ -8,14 +8,14 @@ import * as fs from 'node:fs';
 import { basename } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { ReplicatedLogClient } from '../../../src/client.ts';
-import { missingHistory, RELEASES } from '../../releases/history.ts';
+import { missingHistory, RELEASES } from '../../../harness/releases/history.ts';
 import {
   indexedSegments,
   type SealedSegment,
   SMALL_SEGMENTS,
   sealedSegments,
   tearIndex,
-} from '../../support/disk/segment-files.ts';
+} from '../../../harness/support/disk/segment-files.ts';
 import {
   append,
   assertStatus,
@@ -25,12 +25,12 @@ import {
   request,
   untilHealth,
   waitForLength,
-} from '../../support/http/client.ts';
-import { follow } from '../../support/http/events.ts';
-import { OldRelease } from '../../support/nodes/old-release.ts';
-import { kill, processes } from '../../support/nodes/processes.ts';
-import { waitFor } from '../../support/wait.ts';
-import { assertSame, fill, metric, ndjson, retryBatch, textsFrom } from './large-log-support.ts';
+} from '../../../harness/support/http/client.ts';
+import { follow } from '../../../harness/support/http/events.ts';
+import { OldRelease } from '../../../harness/support/nodes/old-release.ts';
+import { kill, processes } from '../../../harness/support/nodes/processes.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
+import { assertSame, fill, metric, ndjson, retryBatch, textsFrom } from '../../../harness/server/storage/large-log-support.ts';
 
 const COUNT = 1500;
 

@@ -11,11 +11,11 @@ import {
   mustAppend,
   request,
   untilHealth,
-} from '../../support/http/client.ts';
-import { follow } from '../../support/http/events.ts';
-import { type RunningNode, startCluster } from '../../support/nodes/local.ts';
-import { kill, processes } from '../../support/nodes/processes.ts';
-import { waitFor } from '../../support/wait.ts';
+} from '../../../harness/support/http/client.ts';
+import { follow } from '../../../harness/support/http/events.ts';
+import { type RunningNode, startCluster } from '../../../harness/support/nodes/local.ts';
+import { kill, processes } from '../../../harness/support/nodes/processes.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 const TEN = Array.from({ length: 10 }, (_, i) => `m${i + 1}`);
 

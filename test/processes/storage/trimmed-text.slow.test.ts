@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { append, health, mustAppend, untilHealth } from '../../support/http/client.ts';
-import { kill, processes } from '../../support/nodes/processes.ts';
-import { waitFor } from '../../support/wait.ts';
+import { append, health, mustAppend, untilHealth } from '../../../harness/support/http/client.ts';
+import { kill, processes } from '../../../harness/support/nodes/processes.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 describe('RETAIN_MS', () => {
   it('deletes expired text from an idle master, secondary and read replica', async (t) => {

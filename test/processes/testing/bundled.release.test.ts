@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { buildSync } from 'esbuild';
-import { newDirectory } from '../../support/directory.ts';
+import { newDirectory } from '../../../harness/support/directory.ts';
 
 const resolveDir = fileURLToPath(new URL('../../../src', import.meta.url));
 const contents = `import { startLog } from './testing.ts';

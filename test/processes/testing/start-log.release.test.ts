@@ -7,8 +7,8 @@ import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { type StartLogOptions, startLog } from '../../../src/testing.ts';
-import { newDirectory } from '../../support/directory.ts';
-import { waitFor } from '../../support/wait.ts';
+import { newDirectory } from '../../../harness/support/directory.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 const STOPPED = { name: 'AbortError', message: 'the test server was stopped' };
 

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
-import { missingHistory } from '../../releases/history.ts';
-import { assertStatus, mustAppend } from '../../support/http/client.ts';
-import { ConsumerAt, type Delivery } from '../../support/http/consumers.ts';
-import { OldRelease } from '../../support/nodes/old-release.ts';
-import { processes } from '../../support/nodes/processes.ts';
+import { missingHistory } from '../../../harness/releases/history.ts';
+import { assertStatus, mustAppend } from '../../../harness/support/http/client.ts';
+import { ConsumerAt, type Delivery } from '../../../harness/support/http/consumers.ts';
+import { OldRelease } from '../../../harness/support/nodes/old-release.ts';
+import { processes } from '../../../harness/support/nodes/processes.ts';
 
 /** The values that are random, or depend on the time. */
 const VARIABLE =

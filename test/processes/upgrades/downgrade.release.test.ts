@@ -3,15 +3,15 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
-import { textOf } from '../../docs/pages.ts';
-import { missingHistory } from '../../releases/history.ts';
-import { CommandRun } from '../../support/command.ts';
-import { assertStatus, health, mustAppend } from '../../support/http/client.ts';
-import { ConsumerAt, idsOf, LONG_POLL, seqsOf } from '../../support/http/consumers.ts';
-import { PROCESSES } from '../../support/nodes/node-process.ts';
-import { OldRelease } from '../../support/nodes/old-release.ts';
-import { type Member, type Members, processes } from '../../support/nodes/processes.ts';
-import { waitFor } from '../../support/wait.ts';
+import { textOf } from '../../../harness/manual/pages.ts';
+import { missingHistory } from '../../../harness/releases/history.ts';
+import { CommandRun } from '../../../harness/support/command.ts';
+import { assertStatus, health, mustAppend } from '../../../harness/support/http/client.ts';
+import { ConsumerAt, idsOf, LONG_POLL, seqsOf } from '../../../harness/support/http/consumers.ts';
+import { PROCESSES } from '../../../harness/support/nodes/node-process.ts';
+import { OldRelease } from '../../../harness/support/nodes/old-release.ts';
+import { type Member, type Members, processes } from '../../../harness/support/nodes/processes.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 const RELEASE = '0.3.0';
 /** None is a default, so a step that omits a setting fails. */

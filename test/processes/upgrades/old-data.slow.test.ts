@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { parseCheckpoint } from '../../../src/lib/server/storage/checkpoint.ts';
 import { verifyDirectory } from '../../../src/lib/server/storage/verify/verify.ts';
-import { dropAddedFields } from '../../releases/added-fields.ts';
+import { dropAddedFields } from '../../../harness/releases/added-fields.ts';
 import {
   contains,
   FORMATS,
@@ -19,9 +19,9 @@ import {
   NEWEST,
   RELEASES,
   supports,
-} from '../../releases/history.ts';
-import { CommandRun, runCommand } from '../../support/command.ts';
-import { indexedSegments, SMALL_SEGMENTS } from '../../support/disk/segment-files.ts';
+} from '../../../harness/releases/history.ts';
+import { CommandRun, runCommand } from '../../../harness/support/command.ts';
+import { indexedSegments, SMALL_SEGMENTS } from '../../../harness/support/disk/segment-files.ts';
 import {
   type HasUrl,
   health,
@@ -31,13 +31,13 @@ import {
   setFaults,
   untilHealth,
   waitForLength,
-} from '../../support/http/client.ts';
-import { PROCESSES } from '../../support/nodes/node-process.ts';
-import { OldRelease } from '../../support/nodes/old-release.ts';
-import { kill, type Member, type NodeProcess, processes } from '../../support/nodes/processes.ts';
-import type { TestCluster } from '../../support/nodes/test-cluster.ts';
-import { waitFor } from '../../support/wait.ts';
-import { backUp, copyDirectory, newBackupPath, runRestore } from '../backup/support.ts';
+} from '../../../harness/support/http/client.ts';
+import { PROCESSES } from '../../../harness/support/nodes/node-process.ts';
+import { OldRelease } from '../../../harness/support/nodes/old-release.ts';
+import { kill, type Member, type NodeProcess, processes } from '../../../harness/support/nodes/processes.ts';
+import type { TestCluster } from '../../../harness/support/nodes/checked-cluster.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
+import { backUp, copyDirectory, newBackupPath, runRestore } from '../../../harness/backup/support.ts';
 import {
   assertConsumersResume,
   assertRestoredConsumers,
@@ -48,7 +48,7 @@ import {
 import { assertFormats, findFiles, listFormats, type Scenario } from './stored-formats.ts';
 import { StoredLog } from './stored-log.ts';
 import { checkRareFiles } from './stored-rare-files.ts';
-import { assertSameStreams, writeStreams } from './stored-streams.ts';
+import { assertSameStreams, writeStreams } from '../../../harness/streams/stored-streams.ts';
 
 /** No test here waits for a heartbeat to time out. */
 const PATIENT = { HEARTBEAT_TIMEOUT_MS: 60_000 };

@@ -5,8 +5,8 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { isThorough } from '../../releases/history.ts';
-import { health, messages, mustAppend, request, setFaults } from '../../support/http/client.ts';
+import { isThorough } from '../../../harness/releases/history.ts';
+import { health, messages, mustAppend, request, setFaults } from '../../../harness/support/http/client.ts';
 import {
   FAST,
   type RunningNode,
@@ -14,9 +14,9 @@ import {
   startMaster,
   startSecondary,
   waitForSameLog,
-} from '../../support/nodes/local.ts';
-import { processes } from '../../support/nodes/processes.ts';
-import { waitFor } from '../../support/wait.ts';
+} from '../../../harness/support/nodes/local.ts';
+import { processes } from '../../../harness/support/nodes/processes.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 /**
  * Why the node is not ready, or null if it is. The first request may hit a connection to the

@@ -1,11 +1,11 @@
 /** Leaves consumers in every state with an earlier version, and resumes them with current nodes. */
 
 import assert from 'node:assert/strict';
-import { dropAddedFields } from '../../releases/added-fields.ts';
-import { supports } from '../../releases/history.ts';
-import { assertStatus, type HasUrl, request } from '../../support/http/client.ts';
-import { ConsumerAt, type Delivery, LONG_POLL } from '../../support/http/consumers.ts';
-import { waitFor } from '../../support/wait.ts';
+import { dropAddedFields } from '../../../harness/releases/added-fields.ts';
+import { supports } from '../../../harness/releases/history.ts';
+import { assertStatus, type HasUrl, request } from '../../../harness/support/http/client.ts';
+import { ConsumerAt, type Delivery, LONG_POLL } from '../../../harness/support/http/consumers.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 const HOUR_MS = 3_600_000;
 /** No setting has its default. The filter matches the events of `StoredLog`. */

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Format, supports } from '../../releases/history.ts';
+import { type Format, supports } from '../../../harness/releases/history.ts';
 
 /** The tests of `old-data.slow.test.ts`. */
 export type Scenario = 'fixed' | 'elected' | 'rare' | 'backup' | 'restore';

@@ -1,8 +1,8 @@
 /** Fills the log of an earlier version, and checks that current nodes serve it byte for byte. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Format, supports } from '../../releases/history.ts';
-import { SMALL_SEGMENT_BYTES } from '../../support/disk/segment-files.ts';
+import { type Format, supports } from '../../../harness/releases/history.ts';
+import { SMALL_SEGMENT_BYTES } from '../../../harness/support/disk/segment-files.ts';
 import {
   append,
   assertStatus,
@@ -10,9 +10,9 @@ import {
   health,
   request,
   type TestResponse,
-} from '../../support/http/client.ts';
-import { range } from '../../support/range.ts';
-import { DEADLINE_MS, waitFor } from '../../support/wait.ts';
+} from '../../../harness/support/http/client.ts';
+import { range } from '../../../harness/support/range.ts';
+import { DEADLINE_MS, waitFor } from '../../../harness/support/wait.ts';
 
 const APPENDS: readonly (readonly [texts: string[], key?: string])[] = [
   [['']],

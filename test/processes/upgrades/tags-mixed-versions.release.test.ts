@@ -1,7 +1,7 @@
 /** Clusters in which some nodes run the last release without tags. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { missingHistory } from '../../releases/history.ts';
+import { missingHistory } from '../../../harness/releases/history.ts';
 import {
   append,
   assertStatus,
@@ -9,13 +9,13 @@ import {
   messages,
   mustAppend,
   waitForMessages,
-} from '../../support/http/client.ts';
-import { PROCESSES } from '../../support/nodes/node-process.ts';
-import { OldRelease } from '../../support/nodes/old-release.ts';
-import { FAST, type Member, processes } from '../../support/nodes/processes.ts';
-import { isClusterHealthy } from '../../support/nodes/starters.ts';
-import { range } from '../../support/range.ts';
-import { waitFor } from '../../support/wait.ts';
+} from '../../../harness/support/http/client.ts';
+import { PROCESSES } from '../../../harness/support/nodes/node-process.ts';
+import { OldRelease } from '../../../harness/support/nodes/old-release.ts';
+import { FAST, type Member, processes } from '../../../harness/support/nodes/processes.ts';
+import { isClusterHealthy } from '../../../harness/support/nodes/starters.ts';
+import { range } from '../../../harness/support/range.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 const WITHOUT_TAGS = '0.1.0';
 const TAGGED = { message: 'ann', tags: ['name:ann'] };

@@ -9,19 +9,19 @@ import { dirname, join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ReplicatedLogClient } from '../../../src/client.ts';
-import { RecordedTail } from '../../client/support.ts';
+import { RecordedTail } from '../../../harness/sdk/client/support.ts';
 import {
   isThorough,
   missingHistory,
   RELEASED,
   RELEASES_TO_RUN,
   supports,
-} from '../../releases/history.ts';
-import { type HasUrl, health, messages, mustAppend, request } from '../../support/http/client.ts';
-import { PROCESSES } from '../../support/nodes/node-process.ts';
-import { OldRelease } from '../../support/nodes/old-release.ts';
-import { kill, type Member, processes } from '../../support/nodes/processes.ts';
-import { waitFor } from '../../support/wait.ts';
+} from '../../../harness/releases/history.ts';
+import { type HasUrl, health, messages, mustAppend, request } from '../../../harness/support/http/client.ts';
+import { PROCESSES } from '../../../harness/support/nodes/node-process.ts';
+import { OldRelease } from '../../../harness/support/nodes/old-release.ts';
+import { kill, type Member, processes } from '../../../harness/support/nodes/processes.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 /** Keeps the load from using a whole core while a test waits for an election. */
 const PAUSE_MS = 10;

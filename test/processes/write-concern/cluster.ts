@@ -3,13 +3,13 @@
  * a node. Clients still reach all nodes, and a member can still forward to the master.
  */
 import type { TestContext } from 'node:test';
-import { FaultyProxy } from '../../chaos/clusters/proxy.ts';
-import { health } from '../../support/http/client.ts';
-import { type Member, type Members, processes } from '../../support/nodes/processes.ts';
-import { SHORT_ELECTION_TIMEOUT } from '../../support/nodes/timeouts.ts';
-import { urlAt } from '../../support/nodes/transport.ts';
-import { NEVER_MS } from '../../support/time.ts';
-import { waitFor } from '../../support/wait.ts';
+import { FaultyProxy } from '../../../harness/chaos/clusters/proxy.ts';
+import { health } from '../../../harness/support/http/client.ts';
+import { type Member, type Members, processes } from '../../../harness/support/nodes/processes.ts';
+import { SHORT_ELECTION_TIMEOUT } from '../../../harness/support/nodes/timeouts.ts';
+import { urlAt } from '../../../harness/support/nodes/transport.ts';
+import { NEVER_MS } from '../../../harness/support/time.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 /** No node notices the partition, so the master accepts writes however slow the machine is. */
 const NO_TIMEOUTS = {

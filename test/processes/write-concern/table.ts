@@ -1,6 +1,6 @@
 /** The types of the table: a row is a way to write, a column is a way to end its wait, and a cell is one write. */
 import type { TestContext } from 'node:test';
-import type { Member } from '../../support/nodes/processes.ts';
+import type { Member } from '../../../harness/support/nodes/processes.ts';
 
 /** What a writer has reported to its user. A writer that throws has reported an error. */
 export type Report = 'success' | 'pending';

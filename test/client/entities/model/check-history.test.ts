@@ -1,8 +1,8 @@
 /** Histories that the checker must accept or reject. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { checkHistory } from './check-history.ts';
-import { applyChange, type Call, createWallet, type Outcome } from './model.ts';
+import { checkHistory } from '../../../../harness/sdk/entities/model/check-history.ts';
+import { applyChange, type Call, createWallet, type Outcome } from '../../../../harness/sdk/entities/model/model.ts';
 
 const BEFORE = [{ state: createWallet('a'), version: 0 }];
 const AFTER = [

@@ -11,19 +11,19 @@ import {
   copyDirectory,
   newBackupPath,
   runRestore,
-} from '../../../processes/backup/support.ts';
-import { missingHistory } from '../../../releases/history.ts';
-import { isInDepth } from '../../../support/depth.ts';
-import { setFaults } from '../../../support/http/client.ts';
-import { type Members, startMembers } from '../../../support/nodes/local.ts';
-import { OldRelease } from '../../../support/nodes/old-release.ts';
-import { SHORT_ELECTION_TIMEOUT } from '../../../support/nodes/timeouts.ts';
-import { range } from '../../../support/range.ts';
-import { waitFor } from '../../../support/wait.ts';
-import { clientOf, collected } from '../../support.ts';
-import { checkHistory } from './check-history.ts';
+} from '../../../../harness/backup/support.ts';
+import { missingHistory } from '../../../../harness/releases/history.ts';
+import { isInDepth } from '../../../../harness/support/depth.ts';
+import { setFaults } from '../../../../harness/support/http/client.ts';
+import { type Members, startMembers } from '../../../../harness/support/nodes/local.ts';
+import { OldRelease } from '../../../../harness/support/nodes/old-release.ts';
+import { SHORT_ELECTION_TIMEOUT } from '../../../../harness/support/nodes/timeouts.ts';
+import { range } from '../../../../harness/support/range.ts';
+import { waitFor } from '../../../../harness/support/wait.ts';
+import { clientOf, collected } from '../../../../harness/sdk/client/support.ts';
+import { checkHistory } from '../../../../harness/sdk/entities/model/check-history.ts';
 import { startLossyProxy } from './lossy-proxy.ts';
-import type { Call, Change } from './model.ts';
+import type { Call, Change } from '../../../../harness/sdk/entities/model/model.ts';
 import { openClient, Workload } from './workload.ts';
 
 const CALLS_PER_STEP = isInDepth ? 300 : 120;

@@ -2,7 +2,7 @@
 import type { ReplicatedLogClient } from '../../../../src/client.ts';
 import { EventLog } from '../../../../src/events.ts';
 import { seededRandom } from '../../../../src/lib/server/runtime/random.ts';
-import { range } from '../../../support/range.ts';
+import { range } from '../../../../harness/support/range.ts';
 import {
   applyChange,
   type Call,
@@ -12,7 +12,7 @@ import {
   type Outcome,
   type Wallet,
   wouldOverdraw,
-} from './model.ts';
+} from '../../../../harness/sdk/entities/model/model.ts';
 
 /** Repeated values are more likely. */
 const IDS = [...'aaaaabbcdefghijklmno'];

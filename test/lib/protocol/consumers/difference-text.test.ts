@@ -4,7 +4,7 @@ import {
   explainDifference,
   formatFilterCommand,
 } from '../../../../src/lib/protocol/consumers/difference-text.ts';
-import { settingsOf } from '../../server/consumers/consumer-harness.ts';
+import { settingsOf } from '../../../../harness/server/consumers/consumer-harness.ts';
 
 describe('consumer-differs', () => {
   it('names the consumer and both filters, and ends with the command', () => {

@@ -6,7 +6,7 @@ import {
   ByteBuffer,
   TooManyBytes,
 } from '../../../../src/lib/protocol/encoding/byte-buffer.ts';
-import { Dice, seeds } from '../../support.ts';
+import { Dice, seeds } from '../../../../harness/server/support.ts';
 
 describe('ByteBuffer', () => {
   it('returns the concatenation of its chunks, for 200 random splits', () => {

@@ -8,8 +8,8 @@ import {
   sizeOfTags,
 } from '../../../../src/lib/protocol/tags/tags.ts';
 import { placesMatching } from '../../../../src/lib/server/core/tags/index-match.ts';
-import { range } from '../../../support/range.ts';
-import { filterOf } from '../../server/core/tags/support.ts';
+import { range } from '../../../../harness/support/range.ts';
+import { filterOf } from '../../../../harness/server/core/tags/support.ts';
 
 describe('a tag', () => {
   it('may have 1 to 255 bytes of UTF-8', () => {

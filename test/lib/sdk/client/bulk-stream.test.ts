@@ -12,8 +12,8 @@ import {
   PAUSE_MS_MAX,
   type Post,
 } from '../../../../src/lib/sdk/client/line-stream/bulk-stream.ts';
-import { DEADLINE_MS, waitFor } from '../../../support/wait.ts';
-import { serve } from '../../server/replication/serve.ts';
+import { DEADLINE_MS, waitFor } from '../../../../harness/support/wait.ts';
+import { serve } from '../../../../harness/server/replication/serve.ts';
 
 /** The client's `performance.now()`, which only pongs advance. */
 let nowMs = 0;

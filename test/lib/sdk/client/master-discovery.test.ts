@@ -5,8 +5,8 @@ import { type Health, readHealth } from '../../../../src/lib/sdk/client/admin/he
 import { CancelScope } from '../../../../src/lib/sdk/client/cancel-scope.ts';
 import { NoAnswerError } from '../../../../src/lib/sdk/client/errors.ts';
 import { findMaster } from '../../../../src/lib/sdk/client/routing/master-discovery.ts';
-import { range } from '../../../support/range.ts';
-import { DEADLINE_MS } from '../../../support/wait.ts';
+import { range } from '../../../../harness/support/range.ts';
+import { DEADLINE_MS } from '../../../../harness/support/wait.ts';
 
 type ReportedMaster = readonly [id: string, epoch: number] | null;
 

@@ -4,8 +4,8 @@ import { test } from 'node:test';
 import { CancelScope } from '../../../../src/lib/sdk/client/cancel-scope.ts';
 import { CommitWatch } from '../../../../src/lib/sdk/postgres/commit-watch.ts';
 import { PollTimer } from '../../../../src/lib/sdk/postgres/poll-timer.ts';
-import { range } from '../../../support/range.ts';
-import { NEVER_MS } from '../../../support/time.ts';
+import { range } from '../../../../harness/support/range.ts';
+import { NEVER_MS } from '../../../../harness/support/time.ts';
 
 /** Runs for 2 s, and returns the times of the extra polls, and of those that may take the lease. */
 function simulate(addTimes: readonly number[], otherRowsPerMs = 0) {

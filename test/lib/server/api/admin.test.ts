@@ -1,7 +1,7 @@
 /** `POST /handover` and `POST /recovery`: validation, calls to the core, and responses. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { serveRoutes } from './served-routes.ts';
+import { serveRoutes } from '../../../../harness/server/api/served-routes.ts';
 
 const A = { id: 'a', url: 'http://a:1', epoch: 4 };
 const B = { id: 'b', url: 'http://b:1', epoch: 5 };

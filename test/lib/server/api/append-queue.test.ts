@@ -10,13 +10,13 @@ import { type Journal, MEMORY } from '../../../../src/lib/server/core/log/journa
 import { memoryBudget } from '../../../../src/lib/server/http/memory-budget.ts';
 import { Logger } from '../../../../src/lib/server/runtime/logging/logger.ts';
 import { buildRole, parseConfig } from '../../../../src/lib/server/runtime/start.ts';
-import { SimColdLog } from '../../../simulator/world/sim-cold-log.ts';
-import { append, post, request } from '../../../support/http/client.ts';
-import { openRaw, rawAppend } from '../../../support/http/raw.ts';
-import { range } from '../../../support/range.ts';
-import { waitFor } from '../../../support/wait.ts';
-import { messagesOf } from '../../support.ts';
-import { serve } from './serve.ts';
+import { SimColdLog } from '../../../../harness/simulator/world/sim-cold-log.ts';
+import { append, post, request } from '../../../../harness/support/http/client.ts';
+import { openRaw, rawAppend } from '../../../../harness/support/http/raw.ts';
+import { range } from '../../../../harness/support/range.ts';
+import { waitFor } from '../../../../harness/support/wait.ts';
+import { messagesOf } from '../../../../harness/server/support.ts';
+import { serve } from '../../../../harness/server/api/serve.ts';
 
 const NDJSON = { 'content-type': 'application/x-ndjson' };
 

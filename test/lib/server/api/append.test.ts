@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { AppendRequest } from '../../../../src/lib/server/core/appends.ts';
-import { waitFor } from '../../../support/wait.ts';
-import { textOf } from '../../support.ts';
-import { serveRoutes } from './served-routes.ts';
+import { waitFor } from '../../../../harness/support/wait.ts';
+import { textOf } from '../../../../harness/server/support.ts';
+import { serveRoutes } from '../../../../harness/server/api/served-routes.ts';
 
 const headers = { 'content-type': 'application/json' };
 

@@ -17,10 +17,10 @@ import {
 import { JSON_ONLY, type Route, route } from '../../../../src/lib/server/http/inbound/server.ts';
 import { Partition } from '../../../../src/lib/server/replication/partition.ts';
 import { FORWARDED } from '../../../../src/lib/server/wire/forwarded.ts';
-import { fakeNode, json } from '../../../client/support.ts';
-import { openRaw } from '../../../support/http/raw.ts';
-import { DEADLINE_MS, waitFor } from '../../../support/wait.ts';
-import { serve } from './serve.ts';
+import { fakeNode, json } from '../../../../harness/sdk/client/support.ts';
+import { openRaw } from '../../../../harness/support/http/raw.ts';
+import { DEADLINE_MS, waitFor } from '../../../../harness/support/wait.ts';
+import { serve } from '../../../../harness/server/api/serve.ts';
 
 /** An elected master whose leadership checks the test ends. If it steps down, the next master is at this URL. */
 function fakeMaster(url = '') {

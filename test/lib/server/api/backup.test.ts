@@ -8,9 +8,9 @@ import {
   mustAppend,
   request,
   setFaults,
-} from '../../../support/http/client.ts';
-import { startCluster, startSecondary } from '../../../support/nodes/local.ts';
-import { waitFor } from '../../../support/wait.ts';
+} from '../../../../harness/support/http/client.ts';
+import { startCluster, startSecondary } from '../../../../harness/support/nodes/local.ts';
+import { waitFor } from '../../../../harness/support/wait.ts';
 
 describe('GET /backup', () => {
   it('sends a head and the committed entries, from the start or after a backup', async (t) => {

@@ -5,10 +5,10 @@ import { ConsumerLeases, LEASE_IDLE_MS } from '../../../../src/lib/server/api/co
 import { BlockLease } from '../../../../src/lib/server/api/read/block-lease.ts';
 import { memoryBudget, sizeMemoryBudget } from '../../../../src/lib/server/http/memory-budget.ts';
 import type { SealedLog } from '../../../../src/lib/server/storage/sealed/sealed-log.ts';
-import { newDirectory } from '../../../support/directory.ts';
-import { waitFor } from '../../../support/wait.ts';
-import { quickDisk } from '../storage/sealed-support.ts';
-import { append, watched } from '../storage/support.ts';
+import { newDirectory } from '../../../../harness/support/directory.ts';
+import { waitFor } from '../../../../harness/support/wait.ts';
+import { quickDisk } from '../../../../harness/server/storage/sealed-support.ts';
+import { append, watched } from '../../../../harness/server/storage/support.ts';
 
 const BATCH = 2000;
 const KEY_BYTES = 200;

@@ -1,15 +1,15 @@
 /** Replays, pending messages and new filters over HTTP, on in-process nodes with a fixed master. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { assertStatus, type HasUrl, mustAppend, request } from '../../../support/http/client.ts';
+import { assertStatus, type HasUrl, mustAppend, request } from '../../../../harness/support/http/client.ts';
 import {
   ConsumerAt,
   type Delivery,
   idsOf,
   LONG_POLL,
   seqsOf,
-} from '../../../support/http/consumers.ts';
-import { startCluster, startRecovered } from '../../../support/nodes/local.ts';
+} from '../../../../harness/support/http/consumers.ts';
+import { startCluster, startRecovered } from '../../../../harness/support/nodes/local.ts';
 
 const HOUR_MS = 3_600_000;
 

@@ -10,11 +10,11 @@ import {
   WORK_MAX,
 } from '../../../../src/lib/server/consumers/search/metered-log.ts';
 import { HELD_MS } from '../../../../src/lib/server/http/inbound/request-context.ts';
-import { assertStatus, mustAppend, post, request } from '../../../support/http/client.ts';
-import { ConsumerAt, idsOf } from '../../../support/http/consumers.ts';
-import { startRecovered } from '../../../support/nodes/local.ts';
-import { isTls } from '../../../support/nodes/transport.ts';
-import { waitFor } from '../../../support/wait.ts';
+import { assertStatus, mustAppend, post, request } from '../../../../harness/support/http/client.ts';
+import { ConsumerAt, idsOf } from '../../../../harness/support/http/consumers.ts';
+import { startRecovered } from '../../../../harness/support/nodes/local.ts';
+import { isTls } from '../../../../harness/support/nodes/transport.ts';
+import { waitFor } from '../../../../harness/support/wait.ts';
 
 const skip = (process.env.RUNTIME !== undefined || isTls) && 'the node is another process';
 

@@ -7,8 +7,8 @@ import {
   WORK_MAX,
 } from '../../../../src/lib/server/consumers/search/metered-log.ts';
 import { Log } from '../../../../src/lib/server/core/log/log.ts';
-import { newDirectory } from '../../../support/directory.ts';
-import { append, diskWith, using, watched } from '../storage/support.ts';
+import { newDirectory } from '../../../../harness/support/directory.ts';
+import { append, diskWith, using, watched } from '../../../../harness/server/storage/support.ts';
 
 describe('ConsumerTurns', () => {
   it('serves long steps in rotation, and a short step before they end', async () => {

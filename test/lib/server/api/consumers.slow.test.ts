@@ -16,18 +16,18 @@ import {
   request,
   setFaults,
   untilHealth,
-} from '../../../support/http/client.ts';
-import { ConsumerAt, idsOf, LONG_POLL, seqsOf } from '../../../support/http/consumers.ts';
+} from '../../../../harness/support/http/client.ts';
+import { ConsumerAt, idsOf, LONG_POLL, seqsOf } from '../../../../harness/support/http/consumers.ts';
 import {
   FAST,
   startCluster,
   startMaster,
   startRecovered,
   startSecondary,
-} from '../../../support/nodes/local.ts';
-import { freePort } from '../../../support/nodes/port.ts';
-import { waitFor } from '../../../support/wait.ts';
-import { TABLE } from '../../consumer-table.ts';
+} from '../../../../harness/support/nodes/local.ts';
+import { freePort } from '../../../../harness/support/nodes/port.ts';
+import { waitFor } from '../../../../harness/support/wait.ts';
+import { TABLE } from '../../../../harness/server/consumers/consumer-table.ts';
 
 const JSON_TYPE = { 'content-type': 'application/json' };
 

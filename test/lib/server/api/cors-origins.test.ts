@@ -6,9 +6,9 @@ import { CorsOrigins } from '../../../../src/lib/server/api/cors-origins.ts';
 import { webUiRoute } from '../../../../src/lib/server/api/web-ui.ts';
 import { sendJson } from '../../../../src/lib/server/http/inbound/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../../../../src/lib/server/http/inbound/server.ts';
-import { DOCUMENT, objects } from '../../../openapi/document.ts';
-import { send, sendFrom } from '../../../support/http/cross-origin.ts';
-import { serve } from './serve.ts';
+import { DOCUMENT, objects } from '../../../../harness/openapi/document.ts';
+import { send, sendFrom } from '../../../../harness/support/http/cross-origin.ts';
+import { serve } from '../../../../harness/server/api/serve.ts';
 
 type Port = ConstructorParameters<typeof CorsOrigins>[0];
 

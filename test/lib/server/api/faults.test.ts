@@ -5,8 +5,8 @@ import { faultRoutes, secondaryFaultRoutes } from '../../../../src/lib/server/ap
 import type { NodePort } from '../../../../src/lib/server/api/ports.ts';
 import { Secondary } from '../../../../src/lib/server/core/secondary.ts';
 import { Partition } from '../../../../src/lib/server/replication/partition.ts';
-import { request } from '../../../support/http/client.ts';
-import { serve } from './serve.ts';
+import { request } from '../../../../harness/support/http/client.ts';
+import { serve } from '../../../../harness/server/api/serve.ts';
 
 const NO_FAULTS = { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 };
 

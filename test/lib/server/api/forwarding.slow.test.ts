@@ -20,13 +20,13 @@ import {
   problem,
   RECEIPT,
   type RecordedRequest,
-} from '../../../client/support.ts';
-import { openRaw, rawAppend } from '../../../support/http/raw.ts';
-import { range } from '../../../support/range.ts';
-import { DEADLINE_MS, waitFor } from '../../../support/wait.ts';
-import { listen } from '../http/listen.ts';
-import { serve } from '../replication/serve.ts';
-import { type CallRoute, serveRoutes } from './served-routes.ts';
+} from '../../../../harness/sdk/client/support.ts';
+import { openRaw, rawAppend } from '../../../../harness/support/http/raw.ts';
+import { range } from '../../../../harness/support/range.ts';
+import { DEADLINE_MS, waitFor } from '../../../../harness/support/wait.ts';
+import { listen } from '../../../../harness/server/http/listen.ts';
+import { serve } from '../../../../harness/server/replication/serve.ts';
+import { type CallRoute, serveRoutes } from '../../../../harness/server/api/served-routes.ts';
 
 /** A member with a fake master that gives these responses in order, and repeats the last one. */
 const memberOf = (t: TestContext, ...responses: Handler[]) =>

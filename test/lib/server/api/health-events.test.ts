@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { HealthFeed, hasChanged } from '../../../../src/lib/server/api/health-events.ts';
 import type { RequestContext } from '../../../../src/lib/server/http/inbound/request-context.ts';
-import { range } from '../../../support/range.ts';
+import { range } from '../../../../harness/support/range.ts';
 
 type Times = readonly [lastSeenMsAgo: number | null, nextAttemptInMs: number | null];
 

@@ -1,9 +1,9 @@
 /** The field that identifies an invalid time in a 400. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { assertStatus, request } from '../../../support/http/client.ts';
-import { ConsumerAt } from '../../../support/http/consumers.ts';
-import { startCluster } from '../../../support/nodes/local.ts';
+import { assertStatus, request } from '../../../../harness/support/http/client.ts';
+import { ConsumerAt } from '../../../../harness/support/http/consumers.ts';
+import { startCluster } from '../../../../harness/support/nodes/local.ts';
 
 it('sets invalidTime only if the since of a reset or replay is not a valid time', async (t) => {
   const { master } = await startCluster(t, { count: 0 });

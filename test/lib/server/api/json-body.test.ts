@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { messages, request } from '../../../support/http/client.ts';
-import { startRecovered } from '../../../support/nodes/local.ts';
+import { messages, request } from '../../../../harness/support/http/client.ts';
+import { startRecovered } from '../../../../harness/support/nodes/local.ts';
 
 const JSON_TYPE = 'application/json';
 const FORM = 'application/x-www-form-urlencoded';

@@ -4,8 +4,8 @@ import { describe, it, type TestContext } from 'node:test';
 import { membersRoutes } from '../../../../src/lib/server/api/members.ts';
 import type { NodePort } from '../../../../src/lib/server/api/ports.ts';
 import type { ChangeRequest } from '../../../../src/lib/server/core/election/member-changes.ts';
-import { request } from '../../../support/http/client.ts';
-import { serve } from './serve.ts';
+import { request } from '../../../../harness/support/http/client.ts';
+import { serve } from '../../../../harness/server/api/serve.ts';
 
 const A = { id: 'a', url: 'http://a:1', epoch: 4 };
 const LIST = { epoch: 4, version: 2, members: [{ id: 'a', url: 'http://a:1', disk: 'first:a' }] };

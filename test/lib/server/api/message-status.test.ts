@@ -1,9 +1,9 @@
 /** `GET /consumers/{name}/messages/{seq}` on one in-process node. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { assertStatus, mustAppend, request } from '../../../support/http/client.ts';
-import { ConsumerAt, idsOf } from '../../../support/http/consumers.ts';
-import { startRecovered } from '../../../support/nodes/local.ts';
+import { assertStatus, mustAppend, request } from '../../../../harness/support/http/client.ts';
+import { ConsumerAt, idsOf } from '../../../../harness/support/http/consumers.ts';
+import { startRecovered } from '../../../../harness/support/nodes/local.ts';
 
 const HOUR_MS = 3_600_000;
 

@@ -18,12 +18,12 @@ import {
   post,
   request,
   setFaults,
-} from '../../../support/http/client.ts';
-import { ConsumerAt, type Delivery, idsOf, seqsOf } from '../../../support/http/consumers.ts';
-import { startCluster, startMembers } from '../../../support/nodes/local.ts';
-import { processes } from '../../../support/nodes/processes.ts';
-import { range } from '../../../support/range.ts';
-import { waitFor } from '../../../support/wait.ts';
+} from '../../../../harness/support/http/client.ts';
+import { ConsumerAt, type Delivery, idsOf, seqsOf } from '../../../../harness/support/http/consumers.ts';
+import { startCluster, startMembers } from '../../../../harness/support/nodes/local.ts';
+import { processes } from '../../../../harness/support/nodes/processes.ts';
+import { range } from '../../../../harness/support/range.ts';
+import { waitFor } from '../../../../harness/support/wait.ts';
 
 const NDJSON = { 'content-type': 'application/x-ndjson' };
 const OFFER = ['pull-stream', '1'];

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { Log } from '../../../../src/lib/server/core/log/log.ts';
 import { packMessages } from '../../../../src/lib/server/core/log/messages.ts';
 import type { WaitListener } from '../../../../src/lib/server/core/placement.ts';
-import { serveRoutes } from './served-routes.ts';
+import { serveRoutes } from '../../../../harness/server/api/served-routes.ts';
 
 /** A fake master with one entry on two nodes, one of which is lost right after its ack. */
 function losingPort(): object {

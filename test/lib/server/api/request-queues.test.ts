@@ -6,7 +6,7 @@ import { describe, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { RequestQueues } from '../../../../src/lib/server/api/consumers/request-queues.ts';
 import { QUEUED_REQUESTS_MAX } from '../../../../src/lib/server/api/limits.ts';
-import { range } from '../../../support/range.ts';
+import { range } from '../../../../harness/support/range.ts';
 
 function createQueues() {
   const queues = new RequestQueues();

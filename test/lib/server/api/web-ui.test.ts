@@ -6,9 +6,9 @@ import { describe, it, type TestContext } from 'node:test';
 import { Script } from 'node:vm';
 import type { NodePort } from '../../../../src/lib/server/api/ports.ts';
 import { nodeRoutes, type RoutesOptions } from '../../../../src/lib/server/api/routes.ts';
-import { request } from '../../../support/http/client.ts';
-import { serve } from './serve.ts';
-import { MASTER, ROUTES } from './served-routes.ts';
+import { request } from '../../../../harness/support/http/client.ts';
+import { serve } from '../../../../harness/server/api/serve.ts';
+import { MASTER, ROUTES } from '../../../../harness/server/api/served-routes.ts';
 
 const masterLength = () => Promise.resolve(0);
 

@@ -19,7 +19,7 @@ import {
   Paused,
   WORK_MAX,
 } from '../../../../src/lib/server/consumers/search/metered-log.ts';
-import { ConsumerHarness, consumerOf, repeat, seqsOf } from './consumer-harness.ts';
+import { ConsumerHarness, consumerOf, repeat, seqsOf } from '../../../../harness/server/consumers/consumer-harness.ts';
 
 const BY_KEY = { orderBy: 'k:' };
 

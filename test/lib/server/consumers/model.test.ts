@@ -19,9 +19,9 @@ import { copyConsumer } from '../../../../src/lib/server/consumers/status/status
 import { DELAYED } from '../../../../src/lib/server/consumers/table/state.ts';
 import { ConsumerTable, type TableHead } from '../../../../src/lib/server/consumers/table/table.ts';
 import { NO_VERSION } from '../../../../src/lib/server/core/side-table.ts';
-import { Dice, seeds } from '../../support.ts';
-import { CachingColdLog } from './caching-cold-log.ts';
-import { ConsumerHarness, type Delivery, settingsOf } from './consumer-harness.ts';
+import { Dice, seeds } from '../../../../harness/server/support.ts';
+import { CachingColdLog } from '../../../../harness/server/consumers/caching-cold-log.ts';
+import { ConsumerHarness, type Delivery, settingsOf } from '../../../../harness/server/consumers/consumer-harness.ts';
 
 const TAGS = ['', 'x', 'k:a', 'k:a,x', 'x,k:a', 'k:b,x', 'k:b,k:a,x', 'k:c', 'k:c,x'];
 

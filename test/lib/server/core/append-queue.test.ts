@@ -14,7 +14,7 @@ import type { Step } from '../../../../src/lib/server/core/log/block-queue.ts';
 import type { Log } from '../../../../src/lib/server/core/log/log.ts';
 import { packMessages } from '../../../../src/lib/server/core/log/messages.ts';
 import type { Master } from '../../../../src/lib/server/core/master.ts';
-import { range } from '../../../support/range.ts';
+import { range } from '../../../../harness/support/range.ts';
 
 interface Script extends Partial<LookupRequest> {
   /** What the steps of its lookup return before `done`. */

@@ -11,7 +11,7 @@ import {
   newerBallot,
   nextBallot,
 } from '../../../../src/lib/server/core/ballot.ts';
-import { ballotOf } from './fixtures.ts';
+import { ballotOf } from '../../../../harness/server/core/fixtures.ts';
 
 const ballot = (epoch: number, writer: string): Ballot => ({ epoch, writer });
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { FEATURES } from '../../../../src/lib/protocol/cluster/features.ts';
 import type { HeartbeatRequest } from '../../../../src/lib/server/core/rpc.ts';
-import { NodeHarness } from './node-harness.ts';
+import { NodeHarness } from '../../../../harness/server/core/node-harness.ts';
 
 const POLL = { prepare: null, bootId: null, completeFrom: null, committed: 0 };
 const FIRST: HeartbeatRequest = {

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { bestLog } from '../../../../src/lib/server/core/recovery/best-log.ts';
-import { range } from '../../../support/range.ts';
-import { MasterHarness } from './master-harness.ts';
-import { NodeHarness } from './node-harness.ts';
+import { range } from '../../../../harness/support/range.ts';
+import { MasterHarness } from '../../../../harness/server/core/master-harness.ts';
+import { NodeHarness } from '../../../../harness/server/core/node-harness.ts';
 
 const OTHER = { masterLogId: 'M' };
 

@@ -1,8 +1,8 @@
 /** A master whose older entries are in sealed segments: prefetches, and damaged blocks. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { SealingDisk } from './log/sealing-disk.ts';
-import { MasterHarness, NEVER, ROUND_MS } from './master-harness.ts';
+import { SealingDisk } from '../../../../harness/server/core/log/sealing-disk.ts';
+import { MasterHarness, NEVER, ROUND_MS } from '../../../../harness/server/core/master-harness.ts';
 
 /**
  * A master with the cold blocks 1..2 and 3..5, which is one keyed append, and entry 6 in memory. Its

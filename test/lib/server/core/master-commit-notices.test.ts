@@ -1,7 +1,7 @@
 /** How secondaries learn the commit index. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { MasterHarness, ROUND_MS } from './master-harness.ts';
+import { MasterHarness, ROUND_MS } from '../../../../harness/server/core/master-harness.ts';
 
 describe('Master: a commit notice', () => {
   /**

@@ -1,8 +1,8 @@
 /** How a master sends `completeFrom`, and tracks which secondaries are complete. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { frameOf } from './fixtures.ts';
-import { MasterHarness, ROUND_MS, threeEntries } from './master-harness.ts';
+import { frameOf } from '../../../../harness/server/core/fixtures.ts';
+import { MasterHarness, ROUND_MS, threeEntries } from '../../../../harness/server/core/master-harness.ts';
 
 const restarted = { bootId: 'restarted' };
 

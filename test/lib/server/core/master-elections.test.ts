@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { MasterHarness } from './master-harness.ts';
-import { NodeHarness } from './node-harness.ts';
+import { MasterHarness } from '../../../../harness/server/core/master-harness.ts';
+import { NodeHarness } from '../../../../harness/server/core/node-harness.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 

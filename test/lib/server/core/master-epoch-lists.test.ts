@@ -4,9 +4,9 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { replyOf, restoredOf } from './fixtures.ts';
-import { ManualDisk } from './log/manual-disk.ts';
-import { MasterHarness } from './master-harness.ts';
+import { replyOf, restoredOf } from '../../../../harness/server/core/fixtures.ts';
+import { ManualDisk } from '../../../../harness/server/core/log/manual-disk.ts';
+import { MasterHarness } from '../../../../harness/server/core/master-harness.ts';
 
 /**
  * A master that resumes a log of `count` entries in as many epochs; two epochs fit in a frame. The

@@ -4,14 +4,14 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { replyOf, requestOf } from './fixtures.ts';
+import { replyOf, requestOf } from '../../../../harness/server/core/fixtures.ts';
 import {
   type HarnessOptions,
   MasterHarness,
   NEVER,
   ROUND_MS,
   threeEntries,
-} from './master-harness.ts';
+} from '../../../../harness/server/core/master-harness.ts';
 
 const POLL = { prepare: null, bootId: null, completeFrom: null, committed: 0 };
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { packMessages } from '../../../../src/lib/server/core/log/messages.ts';
-import { MasterHarness, NEVER } from './master-harness.ts';
+import { MasterHarness, NEVER } from '../../../../harness/server/core/master-harness.ts';
 
 describe('Master', () => {
   it('frees the waiter of a client that disconnects, and keeps its message', () => {

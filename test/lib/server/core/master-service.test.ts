@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { Replica } from '../../../../src/lib/server/core/log/replica.ts';
 import { createIdleService } from '../../../../src/lib/server/core/master-service.ts';
-import { MasterHarness } from './master-harness.ts';
+import { MasterHarness } from '../../../../harness/server/core/master-harness.ts';
 
 it('a master without a service replicates and drains', () => {
   const harness = new MasterHarness({ names: ['s1'], createService: createIdleService }).allUp();

@@ -1,7 +1,7 @@
 /** A secondary behind a slow link: a frame times out only if its transfer stops making progress. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { MasterHarness } from './master-harness.ts';
+import { MasterHarness } from '../../../../harness/server/core/master-harness.ts';
 
 /** A frame to s1 has been in flight since time 0, with no response. */
 function sending(): MasterHarness {

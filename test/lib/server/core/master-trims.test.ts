@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { ManualDisk } from './log/manual-disk.ts';
-import { MasterHarness, ROUND_MS } from './master-harness.ts';
+import { ManualDisk } from '../../../../harness/server/core/log/manual-disk.ts';
+import { MasterHarness, ROUND_MS } from '../../../../harness/server/core/master-harness.ts';
 
 it('ends a wait with "trimmed" as soon as the trim of its entry is durable', () => {
   const disk = new ManualDisk();

@@ -6,8 +6,8 @@ import { FRAME_MESSAGE_BYTES_MAX } from '../../../../src/lib/server/core/replica
 import { LINGER } from '../../../../src/lib/server/core/replication/linger.ts';
 import { STREAM_IDLE_MS } from '../../../../src/lib/server/core/replication/outgoing-stream.ts';
 import { PAUSE_MS } from '../../../../src/lib/server/core/replication/pause-detector.ts';
-import { messagesOf } from '../../support.ts';
-import { type HarnessOptions, MasterHarness, NEVER } from './master-harness.ts';
+import { messagesOf } from '../../../../harness/server/support.ts';
+import { type HarnessOptions, MasterHarness, NEVER } from '../../../../harness/server/core/master-harness.ts';
 
 /** A master whose only secondary is s1. */
 const single = (options: HarnessOptions = {}) =>

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { HeartbeatRequest } from '../../../../src/lib/server/core/rpc.ts';
-import { NodeHarness } from './node-harness.ts';
+import { NodeHarness } from '../../../../harness/server/core/node-harness.ts';
 
 const member = (options = {}) => new NodeHarness({ isComplete: false, ...options });
 

@@ -5,9 +5,9 @@ import { CLUSTER_STATUSES } from '../../../../src/lib/server/core/master-ports.t
 import { type MemberList, RAN_ALONE_ADVICE } from '../../../../src/lib/server/core/member-list.ts';
 import type { NodeConfig } from '../../../../src/lib/server/core/node-ports.ts';
 import { ROLES } from '../../../../src/lib/server/core/node-ports.ts';
-import { epochsOf, frameOf, replyOf, requestOf } from './fixtures.ts';
-import { MASTER } from './master-harness.ts';
-import { MEMBERS, NodeHarness } from './node-harness.ts';
+import { epochsOf, frameOf, replyOf, requestOf } from '../../../../harness/server/core/fixtures.ts';
+import { MASTER } from '../../../../harness/server/core/master-harness.ts';
+import { MEMBERS, NodeHarness } from '../../../../harness/server/core/node-harness.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 

@@ -15,9 +15,9 @@ import {
 } from '../../../../src/lib/server/core/placement.ts';
 import type { Rejection } from '../../../../src/lib/server/core/rejection.ts';
 import { Condition } from '../../../../src/lib/server/core/tags/condition.ts';
-import { SealingDisk } from './log/sealing-disk.ts';
-import { type HarnessOptions, MasterHarness, NEVER } from './master-harness.ts';
-import { filterOf } from './tags/support.ts';
+import { SealingDisk } from '../../../../harness/server/core/log/sealing-disk.ts';
+import { type HarnessOptions, MasterHarness, NEVER } from '../../../../harness/server/core/master-harness.ts';
+import { filterOf } from '../../../../harness/server/core/tags/support.ts';
 
 const NO_MASTER: Rejection = { kind: 'rejected', problem: 'no-master', reason: null };
 const unless = (tag: string) => new Condition(filterOf(tag), null);

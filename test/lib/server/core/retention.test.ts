@@ -9,8 +9,8 @@ import {
   STUCK_MS,
   TRIM_INTERVAL_MS,
 } from '../../../../src/lib/server/core/retention.ts';
-import { messagesOf } from '../../support.ts';
-import { ManualDisk } from './log/manual-disk.ts';
+import { messagesOf } from '../../../../harness/server/support.ts';
+import { ManualDisk } from '../../../../harness/server/core/log/manual-disk.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 const BALLOT = { epoch: 1, writer: 'A' };

@@ -14,8 +14,8 @@ import {
   listBaseEpochs,
   restoreTable,
 } from '../../../../src/lib/server/replication/backup-rules.ts';
-import { tableOf } from '../consumers/consumer-harness.ts';
-import { ballotOf, epochsOf, frameOf, restoredOf } from '../core/fixtures.ts';
+import { tableOf } from '../../../../harness/server/consumers/consumer-harness.ts';
+import { ballotOf, epochsOf, frameOf, restoredOf } from '../../../../harness/server/core/fixtures.ts';
 
 function buildSource(entries: string, committed: number, start = 1): BackupSource {
   const { log } = restoredOf(entries, '9Z');

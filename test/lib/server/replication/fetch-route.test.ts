@@ -6,11 +6,11 @@ import {
   FRAME_MESSAGES_MAX,
 } from '../../../../src/lib/server/core/replication/frame-end.ts';
 import { FRAME_EPOCHS_MAX } from '../../../../src/lib/server/core/replication/outgoing-stream.ts';
-import { request } from '../../../support/http/client.ts';
-import { openRaw } from '../../../support/http/raw.ts';
-import { preparing } from '../../support.ts';
-import { ManualDisk } from '../core/log/manual-disk.ts';
-import { type ServedSecondary, serveSecondary } from './secondary-server.ts';
+import { request } from '../../../../harness/support/http/client.ts';
+import { openRaw } from '../../../../harness/support/http/raw.ts';
+import { preparing } from '../../../../harness/server/support.ts';
+import { ManualDisk } from '../../../../harness/server/core/log/manual-disk.ts';
+import { type ServedSecondary, serveSecondary } from '../../../../harness/server/replication/secondary-server.ts';
 
 interface ExportedFrame {
   readonly from: number;

@@ -5,8 +5,8 @@ import { describe, it, type TestContext } from 'node:test';
 import { fetchLog } from '../../../../src/lib/server/replication/fetch-client.ts';
 import { Partition, PartitionError } from '../../../../src/lib/server/replication/partition.ts';
 import { requestPeer } from '../../../../src/lib/server/replication/peer-rpc.ts';
-import { DEADLINE_MS } from '../../../support/wait.ts';
-import { listen } from '../http/listen.ts';
+import { DEADLINE_MS } from '../../../../harness/support/wait.ts';
+import { listen } from '../../../../harness/server/http/listen.ts';
 
 async function serve(t: TestContext, listener: RequestListener): Promise<string> {
   return `http://127.0.0.1:${await listen(t, createServer(listener))}`;

@@ -14,8 +14,8 @@ import {
   PEER_DNS_CACHE,
 } from '../../../../src/lib/server/replication/peer-fetch.ts';
 import { ReplicationStream } from '../../../../src/lib/server/replication/stream-client.ts';
-import { DEADLINE_MS, waitFor } from '../../../support/wait.ts';
-import { listen } from '../http/listen.ts';
+import { DEADLINE_MS, waitFor } from '../../../../harness/support/wait.ts';
+import { listen } from '../../../../harness/server/http/listen.ts';
 
 const HEARTBEAT = { nodeId: 'n', bootId: 'b', logId: null, epoch: 0, length: 0 };
 

@@ -5,9 +5,9 @@ import { sendHeartbeat } from '../../../../src/lib/server/replication/heartbeat-
 import { callPeer, readProblem } from '../../../../src/lib/server/replication/peer-rpc.ts';
 import { ReplicationStream } from '../../../../src/lib/server/replication/stream-client.ts';
 import { isDown } from '../../../../src/lib/server/replication/unreachable.ts';
-import { freePort } from '../../../support/nodes/port.ts';
-import { DEADLINE_MS } from '../../../support/wait.ts';
-import { serve } from './serve.ts';
+import { freePort } from '../../../../harness/support/nodes/port.ts';
+import { DEADLINE_MS } from '../../../../harness/support/wait.ts';
+import { serve } from '../../../../harness/server/replication/serve.ts';
 
 const POLL = { prepare: null, bootId: null, completeFrom: null, committed: 0 };
 

@@ -3,8 +3,8 @@ import type { ServerResponse } from 'node:http';
 import { describe, it } from 'node:test';
 import type { StreamFailure } from '../../../../src/lib/server/core/replication/cluster.ts';
 import { ReplicationStream } from '../../../../src/lib/server/replication/stream-client.ts';
-import { FakeSecondary } from '../../../support/http/fake-secondary.ts';
-import { waitFor } from '../../../support/wait.ts';
+import { FakeSecondary } from '../../../../harness/support/http/fake-secondary.ts';
+import { waitFor } from '../../../../harness/support/wait.ts';
 
 const LINE = [Buffer.from('{"logId":"L","epoch":1,"from":1,"messages":["a"]}\n')];
 

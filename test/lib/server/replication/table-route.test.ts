@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fetchTable } from '../../../../src/lib/server/replication/table-route.ts';
-import { assertStatus, frameOf, replicate, request } from '../../../support/http/client.ts';
-import { startSecondary } from '../../../support/nodes/local.ts';
-import { DEADLINE_MS } from '../../../support/wait.ts';
-import { TABLE } from '../../consumer-table.ts';
-import { serve } from './serve.ts';
+import { assertStatus, frameOf, replicate, request } from '../../../../harness/support/http/client.ts';
+import { startSecondary } from '../../../../harness/support/nodes/local.ts';
+import { DEADLINE_MS } from '../../../../harness/support/wait.ts';
+import { TABLE } from '../../../../harness/server/consumers/consumer-table.ts';
+import { serve } from '../../../../harness/server/replication/serve.ts';
 
 const CLUSTER_TOKEN = 'open'.repeat(4);
 

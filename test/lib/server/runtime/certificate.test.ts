@@ -11,7 +11,7 @@ import {
 } from '../../../../src/lib/server/runtime/certificate.ts';
 import { EnvParser } from '../../../../src/lib/server/runtime/config/env-parser.ts';
 import { Logger } from '../../../../src/lib/server/runtime/logging/logger.ts';
-import { Authority } from '../../../support/http/certificates.ts';
+import { Authority } from '../../../../harness/support/http/certificates.ts';
 
 function read(environment: Record<string, string>) {
   const parser = new EnvParser(environment);

@@ -6,7 +6,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { machineRun, type StorageOptions } from '../../../../src/lib/server/storage/storage.ts';
-import { newDirectory } from '../../../support/directory.ts';
+import { newDirectory } from '../../../../harness/support/directory.ts';
 import {
   append,
   diskWith,
@@ -16,7 +16,7 @@ import {
   openError,
   readLines,
   using,
-} from './support.ts';
+} from '../../../../harness/server/storage/support.ts';
 
 /** Parses storage options written as `<FSYNC> in <OS boot id>`. */
 function optionsOf(start: string): Partial<StorageOptions> {

@@ -9,10 +9,10 @@ import type { ConsumerReplica } from '../../../../src/lib/server/consumers/table
 import { ConsumerFile } from '../../../../src/lib/server/storage/consumer-file.ts';
 import { Directory } from '../../../../src/lib/server/storage/directory.ts';
 import { type Disk, EXIT_DAMAGED } from '../../../../src/lib/server/storage/disk.ts';
-import { newDirectory } from '../../../support/directory.ts';
-import { waitFor } from '../../../support/wait.ts';
-import { TABLE } from '../../consumer-table.ts';
-import { append, diskWith, FIRST, failure, filesIn, openError, using } from './support.ts';
+import { newDirectory } from '../../../../harness/support/directory.ts';
+import { waitFor } from '../../../../harness/support/wait.ts';
+import { TABLE } from '../../../../harness/server/consumers/consumer-table.ts';
+import { append, diskWith, FIRST, failure, filesIn, openError, using } from '../../../../harness/server/storage/support.ts';
 
 const NAME = 'consumers.json';
 const version = (count: number) => ({ ...TABLE, count });

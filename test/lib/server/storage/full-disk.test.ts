@@ -3,10 +3,10 @@ import * as fs from 'node:fs';
 import { describe, it } from 'node:test';
 import { callbackify } from 'node:util';
 import { packMessages } from '../../../../src/lib/server/core/log/messages.ts';
-import { newDirectory } from '../../../support/directory.ts';
-import { waitFor } from '../../../support/wait.ts';
-import { messagesOf } from '../../support.ts';
-import { append, diskWith, FIRST, failing, failure, logFiles, SECOND, using } from './support.ts';
+import { newDirectory } from '../../../../harness/support/directory.ts';
+import { waitFor } from '../../../../harness/support/wait.ts';
+import { messagesOf } from '../../../../harness/server/support.ts';
+import { append, diskWith, FIRST, failing, failure, logFiles, SECOND, using } from '../../../../harness/server/storage/support.ts';
 
 describe('a full disk', () => {
   it('still accepts trims, promises and epochs, and accepts entries again once there is space', async (t) => {

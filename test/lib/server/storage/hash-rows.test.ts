@@ -8,7 +8,7 @@ import {
   sortRows,
 } from '../../../../src/lib/server/storage/sealed/hash-rows.ts';
 import { PageFilters } from '../../../../src/lib/server/storage/sealed/page-filters.ts';
-import { Dice, seeds } from '../../support.ts';
+import { Dice, seeds } from '../../../../harness/server/support.ts';
 
 type Row = readonly [hash: number, shard: number, block: number];
 

@@ -13,11 +13,11 @@ import {
   EXIT_DAMAGED,
   EXIT_IO,
 } from '../../../../src/lib/server/storage/disk.ts';
-import { isInDepth } from '../../../support/depth.ts';
-import type { CrashDisk } from './crash-disk.ts';
-import { ERROR_CODES, type ErrorCode, type Fault } from './faulty-disk.ts';
-import { buildPeer, type Fsync, PHASES, type Step, TestNode } from './io-workload.ts';
-import { scrub, seedHashKeys } from './sealed-support.ts';
+import { isInDepth } from '../../../../harness/support/depth.ts';
+import type { CrashDisk } from '../../../../harness/server/storage/crash-disk.ts';
+import { ERROR_CODES, type ErrorCode, type Fault } from '../../../../harness/server/storage/faulty-disk.ts';
+import { buildPeer, type Fsync, PHASES, type Step, TestNode } from '../../../../harness/server/storage/io-workload.ts';
+import { scrub, seedHashKeys } from '../../../../harness/server/storage/sealed-support.ts';
 
 /** What a run without a fault has found before or after a step. */
 interface Expected {

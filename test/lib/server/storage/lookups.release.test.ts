@@ -13,12 +13,12 @@ import { writeIndex } from '../../../../src/lib/server/storage/sealed/index-file
 import { STEP_ROWS } from '../../../../src/lib/server/storage/sealed/lookup-table.ts';
 import type { SealedSegment } from '../../../../src/lib/server/storage/sealed/sealed-segment.ts';
 import { asBytes } from '../../../../src/lib/server/storage/sealed/typed-bytes.ts';
-import { newDirectory } from '../../../support/directory.ts';
-import { waitFor } from '../../../support/wait.ts';
-import { Dice, seeds } from '../../support.ts';
-import { filterOf, searchAll, tagged } from '../core/tags/support.ts';
-import { flipBit, indexPaths, scrub, seedHashKeys, seqsOf } from './sealed-support.ts';
-import { FIRST, filesIn, type Opened, openError, using } from './support.ts';
+import { newDirectory } from '../../../../harness/support/directory.ts';
+import { waitFor } from '../../../../harness/support/wait.ts';
+import { Dice, seeds } from '../../../../harness/server/support.ts';
+import { filterOf, searchAll, tagged } from '../../../../harness/server/core/tags/support.ts';
+import { flipBit, indexPaths, scrub, seedHashKeys, seqsOf } from '../../../../harness/server/storage/sealed-support.ts';
+import { FIRST, filesIn, type Opened, openError, using } from '../../../../harness/server/storage/support.ts';
 import { type Call, WatchedDisk } from './watched-disk.ts';
 
 const isLookup = ({ file }: Pick<Call, 'file'>) => file.startsWith('lookup');

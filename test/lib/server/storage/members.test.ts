@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import type { Replica } from '../../../../src/lib/server/core/log/replica.ts';
 import { type MemberList, RAN_ALONE_ADVICE } from '../../../../src/lib/server/core/member-list.ts';
-import { newDirectory } from '../../../support/directory.ts';
-import { append, diskWith, failing, open, openError, using } from './support.ts';
+import { newDirectory } from '../../../../harness/support/directory.ts';
+import { append, diskWith, failing, open, openError, using } from '../../../../harness/server/storage/support.ts';
 
 const LIST = 'a=http://a:1,b=http://b:1,c=http://c:1';
 const OTHER = 'a=http://a:1,b=http://b:1';

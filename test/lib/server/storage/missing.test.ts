@@ -3,9 +3,9 @@ import * as fs from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import type { StorageOptions } from '../../../../src/lib/server/storage/storage.ts';
-import { newDirectory } from '../../../support/directory.ts';
-import { waitFor } from '../../../support/wait.ts';
-import { append, diskWith, failure, logPath, type Opened, SECOND, watched } from './support.ts';
+import { newDirectory } from '../../../../harness/support/directory.ts';
+import { waitFor } from '../../../../harness/support/wait.ts';
+import { append, diskWith, failure, logPath, type Opened, SECOND, watched } from '../../../../harness/server/storage/support.ts';
 
 /** Opens a log with one durable entry, and records the failures reported from then on. */
 async function openWithEntry(t: TestContext, options: Partial<StorageOptions>) {

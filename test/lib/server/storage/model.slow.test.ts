@@ -17,8 +17,8 @@ import { indexFile, segmentFile } from '../../../../src/lib/server/storage/direc
 import { EXIT_DAMAGED, type StorageError } from '../../../../src/lib/server/storage/disk.ts';
 import { COLUMN } from '../../../../src/lib/server/storage/sealed/segment-index.ts';
 import type { StorageOptions } from '../../../../src/lib/server/storage/storage.ts';
-import { newDirectory } from '../../../support/directory.ts';
-import { Dice, seeds, textOf } from '../../support.ts';
+import { newDirectory } from '../../../../harness/support/directory.ts';
+import { Dice, seeds, textOf } from '../../../../harness/server/support.ts';
 import {
   fetchFrom,
   flipBit,
@@ -29,8 +29,8 @@ import {
   scrub,
   seedHashKeys,
   seqsOf,
-} from './sealed-support.ts';
-import { logFiles, type Opened, open, using } from './support.ts';
+} from '../../../../harness/server/storage/sealed-support.ts';
+import { logFiles, type Opened, open, using } from '../../../../harness/server/storage/support.ts';
 
 const STEPS = 150;
 /** The number of random arguments with which each read method is compared after a step. */

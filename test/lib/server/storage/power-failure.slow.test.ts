@@ -18,11 +18,11 @@ import { type FetchEntries, Repairer } from '../../../../src/lib/server/storage/
 import { COLUMN } from '../../../../src/lib/server/storage/sealed/segment-index.ts';
 import { openLog } from '../../../../src/lib/server/storage/startup/open-log.ts';
 import { verifyFiles } from '../../../../src/lib/server/storage/verify/verify.ts';
-import { isInDepth } from '../../../support/depth.ts';
-import { Dice, messagesOf } from '../../support.ts';
-import { CrashDisk } from './crash-disk.ts';
-import { fetchFrom, repairAll, seedHashKeys } from './sealed-support.ts';
-import { append } from './support.ts';
+import { isInDepth } from '../../../../harness/support/depth.ts';
+import { Dice, messagesOf } from '../../../../harness/server/support.ts';
+import { CrashDisk } from '../../../../harness/server/storage/crash-disk.ts';
+import { fetchFrom, repairAll, seedHashKeys } from '../../../../harness/server/storage/sealed-support.ts';
+import { append } from '../../../../harness/server/storage/support.ts';
 
 const CRASHES = isInDepth ? 300 : 25;
 const STEPS_MAX = 60;

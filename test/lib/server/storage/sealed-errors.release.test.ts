@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { Replica } from '../../../../src/lib/server/core/log/replica.ts';
 import { EXIT_IO } from '../../../../src/lib/server/storage/disk.ts';
-import { newDirectory } from '../../../support/directory.ts';
-import { filterOf, searchAll, tagged } from '../core/tags/support.ts';
-import { fetchFrom, flipBit, indexPaths, repairAll, scrub, seqsOf } from './sealed-support.ts';
-import { FIRST, filesIn, logFiles, type Opened, openError, plain, using } from './support.ts';
+import { newDirectory } from '../../../../harness/support/directory.ts';
+import { filterOf, searchAll, tagged } from '../../../../harness/server/core/tags/support.ts';
+import { fetchFrom, flipBit, indexPaths, repairAll, scrub, seqsOf } from '../../../../harness/server/storage/sealed-support.ts';
+import { FIRST, filesIn, logFiles, type Opened, openError, plain, using } from '../../../../harness/server/storage/support.ts';
 import { type Call, WatchedDisk } from './watched-disk.ts';
 
 const LENGTH = 130;

@@ -5,8 +5,8 @@ import { describe, it, type TestContext } from 'node:test';
 import { DamagedError } from '../../../../src/lib/server/core/log/cold-log.ts';
 import type { Log } from '../../../../src/lib/server/core/log/log.ts';
 import { Condition } from '../../../../src/lib/server/core/tags/condition.ts';
-import { newDirectory } from '../../../support/directory.ts';
-import { filterOf, searchAll, tagged } from '../core/tags/support.ts';
+import { newDirectory } from '../../../../harness/support/directory.ts';
+import { filterOf, searchAll, tagged } from '../../../../harness/server/core/tags/support.ts';
 import {
   fetchFrom,
   flipBit,
@@ -15,8 +15,8 @@ import {
   removeIndexes,
   repairAll,
   seqsOf,
-} from './sealed-support.ts';
-import { FIRST, logFiles, using } from './support.ts';
+} from '../../../../harness/server/storage/sealed-support.ts';
+import { FIRST, logFiles, using } from '../../../../harness/server/storage/support.ts';
 
 const OPTIONS = { segmentBytes: 8000, blockBytes: 1000, disk: quickDisk() };
 const SEQS = seqsOf(1, 300);

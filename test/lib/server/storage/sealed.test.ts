@@ -11,8 +11,8 @@ import { EXIT_DAMAGED } from '../../../../src/lib/server/storage/disk.ts';
 import { LruCache } from '../../../../src/lib/server/storage/sealed/lru-cache.ts';
 import type { FetchEntries } from '../../../../src/lib/server/storage/sealed/repair.ts';
 import type { StorageOptions } from '../../../../src/lib/server/storage/storage.ts';
-import { newDirectory } from '../../../support/directory.ts';
-import { messagesOf } from '../../support.ts';
+import { newDirectory } from '../../../../harness/support/directory.ts';
+import { messagesOf } from '../../../../harness/server/support.ts';
 import {
   fetchFrom,
   flipBit,
@@ -22,7 +22,7 @@ import {
   repairAll,
   scrub,
   seqsOf,
-} from './sealed-support.ts';
+} from '../../../../harness/server/storage/sealed-support.ts';
 import {
   append,
   FIRST,
@@ -33,7 +33,7 @@ import {
   plain,
   using,
   withChecksum,
-} from './support.ts';
+} from '../../../../harness/server/storage/support.ts';
 
 const SIZES = { segmentBytes: 6000, blockBytes: 1000 };
 const LENGTH = 200;

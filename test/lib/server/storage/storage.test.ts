@@ -9,7 +9,7 @@ import {
   OPEN_TIME_INTERVAL_MS,
   type Replica,
 } from '../../../../src/lib/server/core/log/replica.ts';
-import { newDirectory } from '../../../support/directory.ts';
+import { newDirectory } from '../../../../harness/support/directory.ts';
 import {
   append,
   diskWith,
@@ -24,7 +24,7 @@ import {
   readLines,
   SECOND,
   using,
-} from './support.ts';
+} from '../../../../harness/server/storage/support.ts';
 
 const ALWAYS = { fsync: 'always' } as const;
 

@@ -8,8 +8,8 @@ import {
   type FileEnd,
   readSegment,
 } from '../../../../src/lib/server/storage/startup/segment-reader.ts';
-import { isInDepth } from '../../../support/depth.ts';
-import { newDirectory } from '../../../support/directory.ts';
+import { isInDepth } from '../../../../harness/support/depth.ts';
+import { newDirectory } from '../../../../harness/support/directory.ts';
 import {
   append,
   diskWith,
@@ -21,7 +21,7 @@ import {
   sampleLog,
   using,
   withChecksum,
-} from './support.ts';
+} from '../../../../harness/server/storage/support.ts';
 
 interface Loaded extends FileEnd {
   readonly restored: RestoredLog;

@@ -3,8 +3,8 @@ import * as fs from 'node:fs';
 import { describe, it } from 'node:test';
 import { packMessages } from '../../../../src/lib/server/core/log/messages.ts';
 import type { Disk } from '../../../../src/lib/server/storage/disk.ts';
-import { newDirectory } from '../../../support/directory.ts';
-import { waitFor } from '../../../support/wait.ts';
+import { newDirectory } from '../../../../harness/support/directory.ts';
+import { waitFor } from '../../../../harness/support/wait.ts';
 import {
   append,
   diskWith,
@@ -16,7 +16,7 @@ import {
   plain,
   SECOND,
   using,
-} from './support.ts';
+} from '../../../../harness/server/storage/support.ts';
 
 /** Each entry fills a segment file, so the next append starts a new file. */
 const segmentBytes = 1000;

@@ -14,14 +14,14 @@ import {
   verifyDirectory,
   verifyFiles,
 } from '../../../../src/lib/server/storage/verify/verify.ts';
-import { isInDepth } from '../../../support/depth.ts';
-import { newDirectory } from '../../../support/directory.ts';
-import { TABLE } from '../../consumer-table.ts';
-import { Dice } from '../../support.ts';
-import { tagged } from '../core/tags/support.ts';
-import { CrashDisk } from './crash-disk.ts';
-import { type Fsync, PHASES, TestNode } from './io-workload.ts';
-import { flipBit, quickDisk, seedHashKeys, seqsOf } from './sealed-support.ts';
+import { isInDepth } from '../../../../harness/support/depth.ts';
+import { newDirectory } from '../../../../harness/support/directory.ts';
+import { TABLE } from '../../../../harness/server/consumers/consumer-table.ts';
+import { Dice } from '../../../../harness/server/support.ts';
+import { tagged } from '../../../../harness/server/core/tags/support.ts';
+import { CrashDisk } from '../../../../harness/server/storage/crash-disk.ts';
+import { type Fsync, PHASES, TestNode } from '../../../../harness/server/storage/io-workload.ts';
+import { flipBit, quickDisk, seedHashKeys, seqsOf } from '../../../../harness/server/storage/sealed-support.ts';
 import {
   append,
   diskWith,
@@ -32,7 +32,7 @@ import {
   SECOND,
   using,
   withChecksum,
-} from './support.ts';
+} from '../../../../harness/server/storage/support.ts';
 
 const SMALL = { segmentBytes: 2000, blockBytes: 500, machineRun: 'boot' } as const;
 const CRASHES = isInDepth ? 2000 : 100;

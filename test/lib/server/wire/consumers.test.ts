@@ -18,9 +18,9 @@ import {
 } from '../../../../src/lib/server/wire/consumer-table.ts';
 import { requireObject } from '../../../../src/lib/server/wire/fields.ts';
 import { parseFrame } from '../../../../src/lib/server/wire/frame.ts';
-import { CHANGE, TABLE } from '../../consumer-table.ts';
-import { BASE_SETTINGS } from '../consumers/consumer-harness.ts';
-import { bytes, each, formatValue, itRejects, json } from './rejection-tables.ts';
+import { CHANGE, TABLE } from '../../../../harness/server/consumers/consumer-table.ts';
+import { BASE_SETTINGS } from '../../../../harness/server/consumers/consumer-harness.ts';
+import { bytes, each, formatValue, itRejects, json } from '../../../../harness/server/wire/rejection-tables.ts';
 
 const ID = 'Zk3-Q1x8TtLm0.17.2';
 

@@ -14,8 +14,8 @@ import {
 import { parseJson } from '../../../../src/lib/server/wire/fields.ts';
 import { parseFrame, readFrame } from '../../../../src/lib/server/wire/frame.ts';
 import { findMessages } from '../../../../src/lib/server/wire/json-fast-path.ts';
-import { isInDepth } from '../../../support/depth.ts';
-import { Dice } from '../../support.ts';
+import { isInDepth } from '../../../../harness/support/depth.ts';
+import { Dice } from '../../../../harness/server/support.ts';
 
 type Read = AppendBody | Frame;
 

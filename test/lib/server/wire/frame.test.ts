@@ -9,7 +9,7 @@ import { packMessages } from '../../../../src/lib/server/core/log/messages.ts';
 import type { OutgoingFrame } from '../../../../src/lib/server/core/rpc.ts';
 import { parseJson } from '../../../../src/lib/server/wire/fields.ts';
 import { encodeFrame, parseFrame } from '../../../../src/lib/server/wire/frame.ts';
-import { Dice, seeds, textOf } from '../../support.ts';
+import { Dice, seeds, textOf } from '../../../../harness/server/support.ts';
 
 /** A minimal frame with the first message of a log of these messages. */
 function frameOf(messages: readonly string[]) {

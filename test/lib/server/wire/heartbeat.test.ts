@@ -9,8 +9,8 @@ import {
   parseHeartbeat,
   parseHeartbeatRequest,
 } from '../../../../src/lib/server/wire/heartbeat.ts';
-import { Dice, preparing, seeds } from '../../support.ts';
-import { bytes, each, formatValue, itRejects, json } from './rejection-tables.ts';
+import { Dice, preparing, seeds } from '../../../../harness/server/support.ts';
+import { bytes, each, formatValue, itRejects, json } from '../../../../harness/server/wire/rejection-tables.ts';
 
 const PREPARE = { logId: 'L', epoch: 3, writer: 'W' };
 const HEADERS = { 'log-id': 'L', 'log-epoch': '3', 'log-writer': 'W' };

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { isUnquoted, jsonHintFor } from '../../../../src/lib/server/wire/json-hints.ts';
-import { withinDeadline } from '../../../support/time.ts';
+import { withinDeadline } from '../../../../harness/support/time.ts';
 
 const table: [text: string, mistake: RegExp | null][] = [
   [' \r\n', /empty/],

@@ -19,8 +19,8 @@ import {
   encodeTable,
   PLAIN_JSON,
 } from '../../../../src/lib/server/wire/table-bytes.ts';
-import { range } from '../../../support/range.ts';
-import { CHANGE, TABLE } from '../../consumer-table.ts';
+import { range } from '../../../../harness/support/range.ts';
+import { CHANGE, TABLE } from '../../../../harness/server/consumers/consumer-table.ts';
 
 const FILTER_BYTES_MAX = ALTERNATIVES_MAX * TAGS_MAX * TAG_BYTES_MAX;
 /** Looks like the start of a consumer, and like the end of a table in a frame. */

@@ -7,9 +7,9 @@ import { Log } from '../../../../src/lib/server/core/log/log.ts';
 import { readAppend, readBulk, readBulkLine } from '../../../../src/lib/server/wire/append-body.ts';
 import { encodeFrame, parseFrame, readFrame } from '../../../../src/lib/server/wire/frame.ts';
 import { parseFilterQuery } from '../../../../src/lib/server/wire/tags.ts';
-import { range } from '../../../support/range.ts';
-import { tagged, WRITER } from '../core/tags/support.ts';
-import { bytes, itRejects } from './rejection-tables.ts';
+import { range } from '../../../../harness/support/range.ts';
+import { tagged, WRITER } from '../../../../harness/server/core/tags/support.ts';
+import { bytes, itRejects } from '../../../../harness/server/wire/rejection-tables.ts';
 
 const names = (count: number) => range(1, count).map((n) => `t${n}`);
 const bodyOf = (fields: object, text = 'a') =>

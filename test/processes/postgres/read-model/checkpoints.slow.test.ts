@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { cpSync, readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
-import { newDirectory } from '../../../support/directory.ts';
-import { sharePostgres } from '../../../support/outbox.ts';
-import { skipWithoutPostgres } from '../../../support/postgres.ts';
-import { waitFor } from '../../../support/wait.ts';
+import { newDirectory } from '../../../../harness/support/directory.ts';
+import { sharePostgres } from '../../../../harness/support/outbox.ts';
+import { skipWithoutPostgres } from '../../../../harness/support/postgres.ts';
+import { waitFor } from '../../../../harness/support/wait.ts';
 import { startRig } from './rig.ts';
 
 type Rig = Awaited<ReturnType<typeof startRig>>;

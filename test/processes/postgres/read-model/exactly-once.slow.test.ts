@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type pg from 'pg';
-import { sharePostgres } from '../../../support/outbox.ts';
+import { sharePostgres } from '../../../../harness/support/outbox.ts';
 import {
   skipWithoutPgBouncer,
   skipWithoutPostgres,
   startPgBouncer,
   startPostgres,
-} from '../../../support/postgres.ts';
-import { waitFor } from '../../../support/wait.ts';
+} from '../../../../harness/support/postgres.ts';
+import { waitFor } from '../../../../harness/support/wait.ts';
 import { createGate, failAt, startRig } from './rig.ts';
 
 const listNumbers = (length: number) => Array.from({ length }, (_, index) => index + 1);

@@ -3,14 +3,14 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import pg from 'pg';
 import { ReadModel } from '../../../../src/postgres.ts';
-import { sharePostgres } from '../../../support/outbox.ts';
+import { sharePostgres } from '../../../../harness/support/outbox.ts';
 import {
   skipWithoutPgBouncer,
   skipWithoutPostgres,
   startPgBouncer,
   startPostgres,
-} from '../../../support/postgres.ts';
-import { waitFor } from '../../../support/wait.ts';
+} from '../../../../harness/support/postgres.ts';
+import { waitFor } from '../../../../harness/support/wait.ts';
 import { createGate, failAt, startRig } from './rig.ts';
 
 /** Mistakes of a handler, with the error that each one causes. */

@@ -9,8 +9,8 @@ import {
   type ReadModelOptions,
   type Take,
 } from '../../../../src/postgres.ts';
-import { OutboxRig } from '../../../support/outbox.ts';
-import { DEADLINE_MS, waitFor } from '../../../support/wait.ts';
+import { OutboxRig } from '../../../../harness/support/outbox.ts';
+import { DEADLINE_MS, waitFor } from '../../../../harness/support/wait.ts';
 
 export const COUNTED = event<{ n: number }>(() => ['of:counts']);
 export type Counted = EventEntry<{ n: number }>;

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
 import { ReadModel, type Take } from '../../../../src/postgres.ts';
-import { sharePostgres } from '../../../support/outbox.ts';
-import { skipWithoutPostgres } from '../../../support/postgres.ts';
-import { waitFor } from '../../../support/wait.ts';
+import { sharePostgres } from '../../../../harness/support/outbox.ts';
+import { skipWithoutPostgres } from '../../../../harness/support/postgres.ts';
+import { waitFor } from '../../../../harness/support/wait.ts';
 import { type Counted, startRig } from './rig.ts';
 
 type Rig = Awaited<ReturnType<typeof startRig>>;

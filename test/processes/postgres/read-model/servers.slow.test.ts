@@ -6,8 +6,8 @@ import {
   skipWithoutPostgres as skip,
   startPostgres,
   startReplica,
-} from '../../../support/postgres.ts';
-import { waitFor } from '../../../support/wait.ts';
+} from '../../../../harness/support/postgres.ts';
+import { waitFor } from '../../../../harness/support/wait.ts';
 import { startRig } from './rig.ts';
 
 test("caughtUp waits for a replica only with that replica's pool", { skip }, async (t) => {

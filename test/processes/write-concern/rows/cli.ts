@@ -1,9 +1,9 @@
 /** The CLI. Exit code 0 reports success, and 75 a pending append. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { runCommand } from '../../../support/command.ts';
-import { newDirectory } from '../../../support/directory.ts';
-import { programOf } from '../../../support/runtime.ts';
+import { runCommand } from '../../../../harness/support/command.ts';
+import { newDirectory } from '../../../../harness/support/directory.ts';
+import { programOf } from '../../../../harness/support/runtime.ts';
 import { type Cell, interruptBy, keepWaiting, limitBy, type Report, type Row } from '../table.ts';
 import { forwardSignals, runJob, SIGNAL_COLUMNS, type Worker } from './support.ts';
 

@@ -1,6 +1,6 @@
 /** The streams gateway, which has no time limit for a write that it has sent. Any 2xx reports success. */
 import assert from 'node:assert/strict';
-import { senderTo, startGateway } from '../../../streams/gateway.ts';
+import { senderTo, startGateway } from '../../../../harness/streams/gateway.ts';
 import type { Row } from '../table.ts';
 import { forwardSignals, SIGNAL_COLUMNS } from './support.ts';
 

@@ -1,5 +1,5 @@
 /** Plain HTTP, at the master and through a member. 200 and 201 report success, and 202 a pending append. */
-import { request } from '../../../support/http/client.ts';
+import { request } from '../../../../harness/support/http/client.ts';
 import { type Cell, interruptBy, limitBy, type Report, type Row } from '../table.ts';
 
 interface Encoding {

@@ -1,6 +1,6 @@
 /** The results of JavaScript workers, and the ticks of schedules. */
 import { PermanentError, type ReplicatedLogClient } from '../../../../src/client.ts';
-import { NEVER_MS } from '../../../support/time.ts';
+import { NEVER_MS } from '../../../../harness/support/time.ts';
 import {
   type Cell,
   interruptBy,

@@ -1,8 +1,8 @@
 /** The Python client. A call that returns reports success, unless it warns that a failover can still lose the message. */
 import { fileURLToPath } from 'node:url';
-import { EXAMPLES, PYTHON, python, skip } from '../../../client/python/support.ts';
-import { CommandRun } from '../../../support/command.ts';
-import { NEVER_MS } from '../../../support/time.ts';
+import { EXAMPLES, PYTHON, python, skip } from '../../../../harness/python/support.ts';
+import { CommandRun } from '../../../../harness/support/command.ts';
+import { NEVER_MS } from '../../../../harness/support/time.ts';
 import {
   type Cell,
   keepWaiting,

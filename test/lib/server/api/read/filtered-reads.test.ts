@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { TAIL_COMMENT_MS } from '../../../../../src/lib/protocol/limits.ts';
 import { packMessages } from '../../../../../src/lib/server/core/log/messages.ts';
-import { assertStatus, request } from '../../../../support/http/client.ts';
-import { type EventReader, follow } from '../../../../support/http/events.ts';
-import { range } from '../../../../support/range.ts';
-import { waitFor } from '../../../../support/wait.ts';
-import { serveSecondary } from '../../replication/secondary-server.ts';
+import { assertStatus, request } from '../../../../../harness/support/http/client.ts';
+import { type EventReader, follow } from '../../../../../harness/support/http/events.ts';
+import { range } from '../../../../../harness/support/range.ts';
+import { waitFor } from '../../../../../harness/support/wait.ts';
+import { serveSecondary } from '../../../../../harness/server/replication/secondary-server.ts';
 
 const NDJSON = { accept: 'application/x-ndjson' };
 const TAGS = ['a', 'a,b', '', 'c', 'b,a', 'b'];

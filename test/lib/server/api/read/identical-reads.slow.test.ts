@@ -20,8 +20,8 @@ import { type FrameResponse, Secondary } from '../../../../../src/lib/server/cor
 import { openStorage, type Storage } from '../../../../../src/lib/server/storage/storage.ts';
 import { readAppend } from '../../../../../src/lib/server/wire/append-body.ts';
 import { encodeFrame, readFrame } from '../../../../../src/lib/server/wire/frame.ts';
-import { newDirectory } from '../../../../support/directory.ts';
-import { serve } from '../serve.ts';
+import { newDirectory } from '../../../../../harness/support/directory.ts';
+import { serve } from '../../../../../harness/server/api/serve.ts';
 
 /** Small, so that most epoch lists are split into parts. */
 const FRAME_EPOCHS = 2;

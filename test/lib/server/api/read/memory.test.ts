@@ -28,11 +28,11 @@ import {
 } from '../../../../../src/lib/server/http/memory-budget.ts';
 import { processHeap } from '../../../../../src/lib/server/runtime/process/memory-limit.ts';
 import type { SealedLog } from '../../../../../src/lib/server/storage/sealed/sealed-log.ts';
-import { newDirectory } from '../../../../support/directory.ts';
-import { range } from '../../../../support/range.ts';
-import { waitFor } from '../../../../support/wait.ts';
-import { quickDisk } from '../../storage/sealed-support.ts';
-import { FIRST, watched } from '../../storage/support.ts';
+import { newDirectory } from '../../../../../harness/support/directory.ts';
+import { range } from '../../../../../harness/support/range.ts';
+import { waitFor } from '../../../../../harness/support/wait.ts';
+import { quickDisk } from '../../../../../harness/server/storage/sealed-support.ts';
+import { FIRST, watched } from '../../../../../harness/server/storage/support.ts';
 
 const MIB = 2 ** 20;
 const LIST = 'application/json';

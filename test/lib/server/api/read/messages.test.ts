@@ -3,8 +3,8 @@ import { EventEmitter } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { describe, it } from 'node:test';
 import { readyForMore } from '../../../../../src/lib/server/http/inbound/request-context.ts';
-import { preparing } from '../../../support.ts';
-import { serveSecondary } from '../../replication/secondary-server.ts';
+import { preparing } from '../../../../../harness/server/support.ts';
+import { serveSecondary } from '../../../../../harness/server/replication/secondary-server.ts';
 
 describe('readyForMore', () => {
   const fakeResponse = (state: { writableNeedDrain: boolean; destroyed: boolean }) =>

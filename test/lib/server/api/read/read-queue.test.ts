@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { READS_TURN_MS } from '../../../../../src/lib/server/api/read/limits.ts';
 import { hasReadTime, yieldToOthers } from '../../../../../src/lib/server/api/read/read-queue.ts';
-import { range } from '../../../../support/range.ts';
+import { range } from '../../../../../harness/support/range.ts';
 
 describe('the queue of readers', () => {
   it('runs 100 readers in order, and only as many in each turn as fit its time', async (t) => {

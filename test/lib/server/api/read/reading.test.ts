@@ -6,12 +6,12 @@ import { listRoute } from '../../../../../src/lib/server/api/read/messages.ts';
 import type { ReadEnd } from '../../../../../src/lib/server/core/concerns/read-barrier.ts';
 import { Log } from '../../../../../src/lib/server/core/log/log.ts';
 import { packMessages } from '../../../../../src/lib/server/core/log/messages.ts';
-import { request } from '../../../../support/http/client.ts';
-import { follow } from '../../../../support/http/events.ts';
-import { waitFor } from '../../../../support/wait.ts';
-import { Dice, seeds } from '../../../support.ts';
-import { serveSecondary } from '../../replication/secondary-server.ts';
-import { serve } from '../serve.ts';
+import { request } from '../../../../../harness/support/http/client.ts';
+import { follow } from '../../../../../harness/support/http/events.ts';
+import { waitFor } from '../../../../../harness/support/wait.ts';
+import { Dice, seeds } from '../../../../../harness/server/support.ts';
+import { serveSecondary } from '../../../../../harness/server/replication/secondary-server.ts';
+import { serve } from '../../../../../harness/server/api/serve.ts';
 
 const LINES = { accept: 'application/x-ndjson' };
 

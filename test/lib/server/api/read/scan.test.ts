@@ -21,8 +21,8 @@ import { DamagedError } from '../../../../../src/lib/server/core/log/cold-log.ts
 import { Log } from '../../../../../src/lib/server/core/log/log.ts';
 import { packMessages } from '../../../../../src/lib/server/core/log/messages.ts';
 import { parseFilterQuery } from '../../../../../src/lib/server/wire/tags.ts';
-import { SimColdLog } from '../../../../simulator/world/sim-cold-log.ts';
-import { range } from '../../../../support/range.ts';
+import { SimColdLog } from '../../../../../harness/simulator/world/sim-cold-log.ts';
+import { range } from '../../../../../harness/support/range.ts';
 
 const BLOCK_ENTRIES = 4;
 const COLD_LENGTH = 12;

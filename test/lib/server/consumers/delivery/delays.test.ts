@@ -5,8 +5,8 @@ import { describe, it } from 'node:test';
 import { DELAY_MS_MAX, RETRY_MAX_MS } from '../../../../../src/lib/protocol/consumers/limits.ts';
 import { computeRetryDelay } from '../../../../../src/lib/protocol/consumers/settings.ts';
 import { TIMER_MAX_MS } from '../../../../../src/lib/server/consumers/delivery/due-times.ts';
-import { range } from '../../../../support/range.ts';
-import { CachingColdLog } from '../caching-cold-log.ts';
+import { range } from '../../../../../harness/support/range.ts';
+import { CachingColdLog } from '../../../../../harness/server/consumers/caching-cold-log.ts';
 import {
   ConsumerHarness,
   consumerOf,
@@ -14,7 +14,7 @@ import {
   NO_SETTLEMENT,
   repeat,
   settingsOf,
-} from '../consumer-harness.ts';
+} from '../../../../../harness/server/consumers/consumer-harness.ts';
 
 const OLD_MEMBER = { kind: 'rejected', problem: 'old-member', feature: 'delays' };
 

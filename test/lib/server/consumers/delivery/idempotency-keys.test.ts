@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { deriveIdempotencyKey } from '../../../../../src/lib/server/consumers/delivery/idempotency-keys.ts';
 import { newState } from '../../../../../src/lib/server/consumers/table/table.ts';
-import { ConsumerHarness, consumerOf, settingsOf } from '../consumer-harness.ts';
+import { ConsumerHarness, consumerOf, settingsOf } from '../../../../../harness/server/consumers/consumer-harness.ts';
 
 const createState = (id: string) =>
   newState(

@@ -10,7 +10,7 @@ import { Paused } from '../../../../../src/lib/server/consumers/search/metered-l
 import { explainStop } from '../../../../../src/lib/server/consumers/status/warnings.ts';
 import { DamagedError } from '../../../../../src/lib/server/core/log/cold-log.ts';
 import type { Prepare } from '../../../../../src/lib/server/core/rpc.ts';
-import { consuming, type RequestHarness, type TestPull } from '../request-harness.ts';
+import { consuming, type RequestHarness, type TestPull } from '../../../../../harness/server/consumers/request-harness.ts';
 
 const NOTHING = { expired: [], superseded: [], skipped: 0, isStopped: false };
 const LONG = { deadline: 99_000 };

@@ -8,9 +8,9 @@ import {
   PRUNE_INTERVAL_MS,
   SLACK_MS,
 } from '../../../../../src/lib/server/consumers/delivery/rate-limits.ts';
-import { range } from '../../../../support/range.ts';
-import { ConsumerHarness, consumerOf, repeat } from '../consumer-harness.ts';
-import { consuming } from '../request-harness.ts';
+import { range } from '../../../../../harness/support/range.ts';
+import { ConsumerHarness, consumerOf, repeat } from '../../../../../harness/server/consumers/consumer-harness.ts';
+import { consuming } from '../../../../../harness/server/consumers/request-harness.ts';
 
 /** With 60 per minute: when the delivery after one at time 0 is due. */
 const SECOND_MS = 1000 - SLACK_MS;

@@ -12,7 +12,7 @@ import {
   encodeTable,
   PLAIN_JSON,
 } from '../../../../../src/lib/server/wire/table-bytes.ts';
-import { ConsumerHarness, consumerOf, repeat } from '../consumer-harness.ts';
+import { ConsumerHarness, consumerOf, repeat } from '../../../../../harness/server/consumers/consumer-harness.ts';
 
 const A = [['a']];
 const EITHER = [['a'], ['b']];

@@ -9,8 +9,8 @@ import {
   MeteredLog,
   Paused,
 } from '../../../../../src/lib/server/consumers/search/metered-log.ts';
-import { CachingColdLog } from '../caching-cold-log.ts';
-import { ConsumerHarness, consumerOf, NO_SETTLEMENT, repeat } from '../consumer-harness.ts';
+import { CachingColdLog } from '../../../../../harness/server/consumers/caching-cold-log.ts';
+import { ConsumerHarness, consumerOf, NO_SETTLEMENT, repeat } from '../../../../../harness/server/consumers/consumer-harness.ts';
 
 const BY_KEY = { orderBy: 'k:' };
 const DAY_MS = 86_400_000;

@@ -8,8 +8,8 @@ import {
   isInReplayedRange,
   REPLAYED_RANGES_MAX,
 } from '../../../../../src/lib/server/consumers/reset/replayed-ranges.ts';
-import { range } from '../../../../support/range.ts';
-import { type ConsumerHarness, consumerOf } from '../consumer-harness.ts';
+import { range } from '../../../../../harness/support/range.ts';
+import { type ConsumerHarness, consumerOf } from '../../../../../harness/server/consumers/consumer-harness.ts';
 
 const BY_KEY = { orderBy: 'k:' };
 

@@ -10,8 +10,8 @@ import { deriveIdempotencyKey } from '../../../../../src/lib/server/consumers/de
 import type { PullWait } from '../../../../../src/lib/server/consumers/delivery/pull.ts';
 import { beginPreview } from '../../../../../src/lib/server/consumers/reset/preview.ts';
 import { RESETS_KEPT, resolveTarget } from '../../../../../src/lib/server/consumers/reset/reset.ts';
-import { ConsumerHarness, consumerOf, NO_SETTLEMENT, repeat, seqsOf } from '../consumer-harness.ts';
-import { consuming, type RequestHarness } from '../request-harness.ts';
+import { ConsumerHarness, consumerOf, NO_SETTLEMENT, repeat, seqsOf } from '../../../../../harness/server/consumers/consumer-harness.ts';
+import { consuming, type RequestHarness } from '../../../../../harness/server/consumers/request-harness.ts';
 
 const OLDER = ['tags', 'consumers', 'epoch-keys'];
 

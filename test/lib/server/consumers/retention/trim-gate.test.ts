@@ -7,9 +7,9 @@ import { CHECKPOINT_INTERVAL_MS } from '../../../../../src/lib/server/consumers/
 import { WORK_MAX } from '../../../../../src/lib/server/consumers/search/metered-log.ts';
 import { ConsumerTable } from '../../../../../src/lib/server/consumers/table/table.ts';
 import { NO_VERSION } from '../../../../../src/lib/server/core/side-table.ts';
-import { ballotOf } from '../../core/fixtures.ts';
-import { MasterHarness, NEVER } from '../../core/master-harness.ts';
-import { consumerOf, ManualStore, repeat, settingsOf, tableOf } from '../consumer-harness.ts';
+import { ballotOf } from '../../../../../harness/server/core/fixtures.ts';
+import { MasterHarness, NEVER } from '../../../../../harness/server/core/master-harness.ts';
+import { consumerOf, ManualStore, repeat, settingsOf, tableOf } from '../../../../../harness/server/consumers/consumer-harness.ts';
 
 const HOLD = { holdRetention: true };
 

@@ -16,8 +16,8 @@ import {
   STEPS_MAX,
 } from '../../../../../src/lib/server/consumers/search/metered-log.ts';
 import { DamagedError } from '../../../../../src/lib/server/core/log/cold-log.ts';
-import { CachingColdLog } from '../caching-cold-log.ts';
-import { ConsumerHarness, consumerOf, repeat, seqsOf } from '../consumer-harness.ts';
+import { CachingColdLog } from '../../../../../harness/server/consumers/caching-cold-log.ts';
+import { ConsumerHarness, consumerOf, repeat, seqsOf } from '../../../../../harness/server/consumers/consumer-harness.ts';
 
 const BLOCK = 10;
 const BLOCKS = 300;

@@ -10,8 +10,8 @@ import type { ConsumerSettings } from '../../../../../src/lib/protocol/consumers
 import { WORK_MAX } from '../../../../../src/lib/server/consumers/search/metered-log.ts';
 import { DamagedError } from '../../../../../src/lib/server/core/log/cold-log.ts';
 import { seededRandom } from '../../../../../src/lib/server/runtime/random.ts';
-import { CachingColdLog } from '../caching-cold-log.ts';
-import { ConsumerHarness, consumerOf, type Delivery, repeat, seqsOf } from '../consumer-harness.ts';
+import { CachingColdLog } from '../../../../../harness/server/consumers/caching-cold-log.ts';
+import { ConsumerHarness, consumerOf, type Delivery, repeat, seqsOf } from '../../../../../harness/server/consumers/consumer-harness.ts';
 
 const ORDERED = { orderBy: 'k:' };
 const SEEDS = 12;

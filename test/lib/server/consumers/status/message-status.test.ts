@@ -7,9 +7,9 @@ import { runRead } from '../../../../../src/lib/server/consumers/access.ts';
 import { MeteredLog } from '../../../../../src/lib/server/consumers/search/metered-log.ts';
 import { readMessageStatus } from '../../../../../src/lib/server/consumers/status/message-status.ts';
 import { DamagedError } from '../../../../../src/lib/server/core/log/cold-log.ts';
-import { CachingColdLog } from '../caching-cold-log.ts';
-import { ConsumerHarness, consumerOf } from '../consumer-harness.ts';
-import { consuming, electedWith, RequestHarness } from '../request-harness.ts';
+import { CachingColdLog } from '../../../../../harness/server/consumers/caching-cold-log.ts';
+import { ConsumerHarness, consumerOf } from '../../../../../harness/server/consumers/consumer-harness.ts';
+import { consuming, electedWith, RequestHarness } from '../../../../../harness/server/consumers/request-harness.ts';
 
 function readState(harness: ConsumerHarness, seq: number): string {
   const status = harness.readStatus(seq);

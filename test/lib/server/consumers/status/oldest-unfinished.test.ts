@@ -11,8 +11,8 @@ import {
   Retention,
   type RetentionLimits,
 } from '../../../../../src/lib/server/core/retention.ts';
-import { SimColdLog } from '../../../../simulator/world/sim-cold-log.ts';
-import { ConsumerHarness, consumerOf } from '../consumer-harness.ts';
+import { SimColdLog } from '../../../../../harness/simulator/world/sim-cold-log.ts';
+import { ConsumerHarness, consumerOf } from '../../../../../harness/server/consumers/consumer-harness.ts';
 
 const STEP_MS = 1000;
 const NONE = { oldestUnfinishedMs: 0, retentionUsed: 0 };

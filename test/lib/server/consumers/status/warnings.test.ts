@@ -10,7 +10,7 @@ import {
   explainStop,
   WARNING_INTERVAL_MS,
 } from '../../../../../src/lib/server/consumers/status/warnings.ts';
-import { type ConsumerHarness, consumerOf } from '../consumer-harness.ts';
+import { type ConsumerHarness, consumerOf } from '../../../../../harness/server/consumers/consumer-harness.ts';
 
 const listWarnings = ({ events }: ConsumerHarness) =>
   events.filter(({ level }) => level === 'warn');

@@ -5,9 +5,9 @@ import { describe, it } from 'node:test';
 import { getCoordinator } from '../../../../../src/lib/server/consumers/coordinator.ts';
 import { SLACK_MS } from '../../../../../src/lib/server/consumers/delivery/rate-limits.ts';
 import { SEARCH_TURNS_MAX } from '../../../../../src/lib/server/consumers/status/ready-lag.ts';
-import { SimColdLog } from '../../../../simulator/world/sim-cold-log.ts';
-import { ConsumerHarness, consumerOf, repeat } from '../consumer-harness.ts';
-import { consuming, type RequestHarness } from '../request-harness.ts';
+import { SimColdLog } from '../../../../../harness/simulator/world/sim-cold-log.ts';
+import { ConsumerHarness, consumerOf, repeat } from '../../../../../harness/server/consumers/consumer-harness.ts';
+import { consuming, type RequestHarness } from '../../../../../harness/server/consumers/request-harness.ts';
 
 const ORDERED = { orderBy: 'k:' };
 const PER_KEY = { ...ORDERED, maxPerKeyPerMinute: 60 };

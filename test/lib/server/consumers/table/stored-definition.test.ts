@@ -8,7 +8,7 @@ import {
   sortFilter,
 } from '../../../../../src/lib/protocol/consumers/settings.ts';
 import { isStoredSettings } from '../../../../../src/lib/server/consumers/table/stored-definition.ts';
-import { consumerOf } from '../consumer-harness.ts';
+import { consumerOf } from '../../../../../harness/server/consumers/consumer-harness.ts';
 
 /** Released versions reject any other settings in these formats, so a new setting needs a new feature. */
 const FORMAT_1 =

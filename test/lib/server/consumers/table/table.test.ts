@@ -7,8 +7,8 @@ import {
   type TableDelta,
 } from '../../../../../src/lib/server/consumers/table/table.ts';
 import { compareVersions, NO_VERSION } from '../../../../../src/lib/server/core/side-table.ts';
-import { ballotOf } from '../../core/fixtures.ts';
-import { ConsumerHarness, consumerOf, ManualStore, tableOf } from '../consumer-harness.ts';
+import { ballotOf } from '../../../../../harness/server/core/fixtures.ts';
+import { ConsumerHarness, consumerOf, ManualStore, tableOf } from '../../../../../harness/server/consumers/consumer-harness.ts';
 
 const FIRST = ballotOf('1A');
 

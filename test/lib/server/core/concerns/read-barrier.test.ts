@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import type { ReadConcern } from '../../../../../src/lib/protocol/reads/read-concern.ts';
 import { ReadBarrier } from '../../../../../src/lib/server/core/concerns/read-barrier.ts';
 import type { Waiter } from '../../../../../src/lib/server/core/concerns/write-concern.ts';
-import { Transcript } from '../transcript.ts';
+import { Transcript } from '../../../../../harness/server/core/transcript.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 

@@ -1,7 +1,7 @@
 /** The master logs `waiting-for-nodes` once when clients wait a long time for some nodes. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { MasterHarness } from '../master-harness.ts';
+import { MasterHarness } from '../../../../../harness/server/core/master-harness.ts';
 
 /** The pending nodes of each `waiting-for-nodes` event so far. */
 function pendingWarnings({ logEvents }: MasterHarness): unknown[] {

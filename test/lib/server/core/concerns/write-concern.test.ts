@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { WriteConcern } from '../../../../../src/lib/protocol/appends/write-concern-value.ts';
 import { WriteConcernTracker } from '../../../../../src/lib/server/core/concerns/write-concern.ts';
-import { Dice, seeds } from '../../../support.ts';
+import { Dice, seeds } from '../../../../../harness/server/support.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 

@@ -10,8 +10,8 @@ import type {
   Probing,
 } from '../../../../../src/lib/server/core/election/probing.ts';
 import type { HeartbeatResponse } from '../../../../../src/lib/server/core/rpc.ts';
-import { electionConfig } from '../../../../simulator/world/config.ts';
-import { MEMBERS, NodeHarness } from '../node-harness.ts';
+import { electionConfig } from '../../../../../harness/simulator/world/config.ts';
+import { MEMBERS, NodeHarness } from '../../../../../harness/server/core/node-harness.ts';
 
 const CONFIG = { ...electionConfig(['a', 'b', 'c'], MEMBERS), ownUrl: 'http://b' };
 const IP = 'http://10.0.0.9';

@@ -5,7 +5,7 @@ import {
   type HandoverEnd,
 } from '../../../../../src/lib/server/core/election/handover.ts';
 import type { Master } from '../../../../../src/lib/server/core/master.ts';
-import { NodeHarness } from '../node-harness.ts';
+import { NodeHarness } from '../../../../../harness/server/core/node-harness.ts';
 
 const NEW = { id: 'b', url: 'http://b', epoch: 3 };
 

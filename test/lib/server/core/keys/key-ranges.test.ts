@@ -8,8 +8,8 @@ import {
   type KeyedRun,
   KeyIndex,
 } from '../../../../../src/lib/server/core/keys/idempotency.ts';
-import { Dice, seeds } from '../../../support.ts';
-import { withoutMemory } from '../log/out-of-memory.ts';
+import { Dice, seeds } from '../../../../../harness/server/support.ts';
+import { withoutMemory } from '../../../../../harness/server/core/log/out-of-memory.ts';
 
 const hex = (value: number) => value.toString(16).padStart(8, '0');
 const uuid = (client: number, counter: number) =>

@@ -10,7 +10,7 @@ import {
   startsOfEpoch,
   startsWithin,
 } from '../../../../../src/lib/server/core/log/epochs.ts';
-import { Dice, seeds } from '../../../support.ts';
+import { Dice, seeds } from '../../../../../harness/server/support.ts';
 
 describe('an epoch list', () => {
   it('matches a linear search, on 10,000 random lists', () => {

@@ -6,7 +6,7 @@ import {
   type BufferedMessage,
   HoldBack,
 } from '../../../../../src/lib/server/core/log/hold-back.ts';
-import { Dice, seeds } from '../../../support.ts';
+import { Dice, seeds } from '../../../../../harness/server/support.ts';
 
 describe('HoldBack', () => {
   it('stores a copy, unaffected by later changes to the input bytes', () => {

@@ -7,8 +7,8 @@ import {
   type LogPosition,
   type NameDigests,
 } from '../../../../../src/lib/server/core/log/log-position.ts';
-import { Dice, seeds } from '../../../support.ts';
-import { epochsOf } from '../fixtures.ts';
+import { Dice, seeds } from '../../../../../harness/server/support.ts';
+import { epochsOf } from '../../../../../harness/server/core/fixtures.ts';
 
 const DIGESTS: NameDigests = { log: (name) => `#${name}`, writer: (name) => name && `#${name}` };
 

@@ -7,7 +7,7 @@ import {
   sameBytes,
   sliceMessages,
 } from '../../../../../src/lib/server/core/log/messages.ts';
-import { Dice, seeds, textOf } from '../../../support.ts';
+import { Dice, seeds, textOf } from '../../../../../harness/server/support.ts';
 
 describe('packMessages and sliceMessages', () => {
   it('match encoding each message separately, for any slice', () => {

@@ -5,9 +5,9 @@ import { MEMORY } from '../../../../../src/lib/server/core/log/journal.ts';
 import { packMessages } from '../../../../../src/lib/server/core/log/messages.ts';
 import { Replica } from '../../../../../src/lib/server/core/log/replica.ts';
 import { Role } from '../../../../../src/lib/server/core/role.ts';
-import { messagesOf } from '../../../support.ts';
-import { ManualDisk } from './manual-disk.ts';
-import { withoutMemory } from './out-of-memory.ts';
+import { messagesOf } from '../../../../../harness/server/support.ts';
+import { ManualDisk } from '../../../../../harness/server/core/log/manual-disk.ts';
+import { withoutMemory } from '../../../../../harness/server/core/log/out-of-memory.ts';
 
 const A1 = { epoch: 1, writer: 'A' };
 const B2 = { epoch: 2, writer: 'B' };

@@ -8,8 +8,8 @@ import {
   SEAL_INTERVAL_MS,
   SEGMENT_SPAN_MS_MIN,
 } from '../../../../../src/lib/server/core/log/seal-schedule.ts';
-import { NodeHarness } from '../node-harness.ts';
-import { SealingDisk } from './sealing-disk.ts';
+import { NodeHarness } from '../../../../../harness/server/core/node-harness.ts';
+import { SealingDisk } from '../../../../../harness/server/core/log/sealing-disk.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 const HOUR_MS = 3_600_000;

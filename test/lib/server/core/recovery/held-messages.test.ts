@@ -5,10 +5,10 @@ import { describe, it } from 'node:test';
 import { getCoordinator } from '../../../../../src/lib/server/consumers/coordinator.ts';
 import type { TableSnapshot } from '../../../../../src/lib/server/consumers/table/table.ts';
 import type { HeartbeatResponse } from '../../../../../src/lib/server/core/rpc.ts';
-import { settingsOf, tableOf } from '../../consumers/consumer-harness.ts';
-import { replyOf } from '../fixtures.ts';
-import { NodeHarness } from '../node-harness.ts';
-import { RecoveryHarness } from './recovery-harness.ts';
+import { settingsOf, tableOf } from '../../../../../harness/server/consumers/consumer-harness.ts';
+import { replyOf } from '../../../../../harness/server/core/fixtures.ts';
+import { NodeHarness } from '../../../../../harness/server/core/node-harness.ts';
+import { RecoveryHarness } from '../../../../../harness/server/core/recovery/recovery-harness.ts';
 
 const YIELDS = 'this node has trimmed messages that a consumer holds; s0 has them';
 

@@ -4,7 +4,7 @@ import {
   Progress,
   type ProgressAtSend,
 } from '../../../../../src/lib/server/core/replication/progress.ts';
-import { Dice, seeds } from '../../../support.ts';
+import { Dice, seeds } from '../../../../../harness/server/support.ts';
 
 /** The length of the master's log. */
 const OWN_LENGTH = 7;

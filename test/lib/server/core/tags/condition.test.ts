@@ -9,11 +9,11 @@ import {
   Condition,
   mayConflictWithin,
 } from '../../../../../src/lib/server/core/tags/condition.ts';
-import { frameOf } from '../fixtures.ts';
-import { ApplierHarness } from '../log/applier-harness.ts';
-import { MasterHarness, NEVER, ROUND_MS } from '../master-harness.ts';
-import { NodeHarness } from '../node-harness.ts';
-import { filterOf, tagged, WRITER } from './support.ts';
+import { frameOf } from '../../../../../harness/server/core/fixtures.ts';
+import { ApplierHarness } from '../../../../../harness/server/core/log/applier-harness.ts';
+import { MasterHarness, NEVER, ROUND_MS } from '../../../../../harness/server/core/master-harness.ts';
+import { NodeHarness } from '../../../../../harness/server/core/node-harness.ts';
+import { filterOf, tagged, WRITER } from '../../../../../harness/server/core/tags/support.ts';
 
 const unless = (tags: string | null, after: After = null) =>
   new Condition(tags === null ? null : filterOf(tags), after);

@@ -11,9 +11,9 @@ import {
 import { CHUNK_TAGS_MAX } from '../../../../../src/lib/server/core/tags/chunk-tags.ts';
 import { Condition } from '../../../../../src/lib/server/core/tags/condition.ts';
 import { TagSearch } from '../../../../../src/lib/server/core/tags/tag-search.ts';
-import { range } from '../../../../support/range.ts';
-import { Dice, seeds } from '../../../support.ts';
-import { filterOf, naiveMatches, searchAll, tagged, WRITER } from './support.ts';
+import { range } from '../../../../../harness/support/range.ts';
+import { Dice, seeds } from '../../../../../harness/server/support.ts';
+import { filterOf, naiveMatches, searchAll, tagged, WRITER } from '../../../../../harness/server/core/tags/support.ts';
 
 const TAGS = ['a', 'b', 'c', 'ab', 'é', '漢😀', 'x'.repeat(255)];
 

@@ -6,8 +6,8 @@ import { DamagedError } from '../../../../../src/lib/server/core/log/cold-log.ts
 import { Log } from '../../../../../src/lib/server/core/log/log.ts';
 import { Replica } from '../../../../../src/lib/server/core/log/replica.ts';
 import { TagWatch, WATCHED_BLOCKS_MAX } from '../../../../../src/lib/server/core/tags/tag-watch.ts';
-import { SealingDisk } from '../log/sealing-disk.ts';
-import { filterOf, tagged, WRITER } from './support.ts';
+import { SealingDisk } from '../../../../../harness/server/core/log/sealing-disk.ts';
+import { filterOf, tagged, WRITER } from '../../../../../harness/server/core/tags/support.ts';
 
 class Watched {
   readonly log = new Log();

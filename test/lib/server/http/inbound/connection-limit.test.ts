@@ -18,10 +18,10 @@ import {
   route,
 } from '../../../../../src/lib/server/http/inbound/server.ts';
 import { Logger } from '../../../../../src/lib/server/runtime/logging/logger.ts';
-import { Authority } from '../../../../support/http/certificates.ts';
-import { openRaw, type RawConnection } from '../../../../support/http/raw.ts';
-import { waitFor } from '../../../../support/wait.ts';
-import { listen } from '../listen.ts';
+import { Authority } from '../../../../../harness/support/http/certificates.ts';
+import { openRaw, type RawConnection } from '../../../../../harness/support/http/raw.ts';
+import { waitFor } from '../../../../../harness/support/wait.ts';
+import { listen } from '../../../../../harness/server/http/listen.ts';
 
 const respond: Route['handle'] = ({ res }) => sendJson(res, 200, '"done"');
 const ROUTES = [

@@ -9,7 +9,7 @@ import {
 } from '../../../../../src/lib/server/http/inbound/query.ts';
 import { sendJson } from '../../../../../src/lib/server/http/inbound/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../../../../../src/lib/server/http/inbound/server.ts';
-import { serve } from '../../api/serve.ts';
+import { serve } from '../../../../../harness/server/api/serve.ts';
 
 describe('the router', () => {
   const echo = route('GET', '/', 'open', JSON_ONLY, ({ res, queryValues }) =>

@@ -27,10 +27,10 @@ import {
 } from '../../../../../src/lib/server/http/limits.ts';
 import { FRAME_LINE_STALL_MS } from '../../../../../src/lib/server/replication/limits.ts';
 import { Logger } from '../../../../../src/lib/server/runtime/logging/logger.ts';
-import { openRaw, type RawConnection } from '../../../../support/http/raw.ts';
-import { DEADLINE_MS, waitFor } from '../../../../support/wait.ts';
-import { serveSecondary } from '../../replication/secondary-server.ts';
-import { listen } from '../listen.ts';
+import { openRaw, type RawConnection } from '../../../../../harness/support/http/raw.ts';
+import { DEADLINE_MS, waitFor } from '../../../../../harness/support/wait.ts';
+import { serveSecondary } from '../../../../../harness/server/replication/secondary-server.ts';
+import { listen } from '../../../../../harness/server/http/listen.ts';
 
 const realSetTimeout = setTimeout;
 const logger = new Logger('n', 'error', 'json', (line) => assert.fail(line));

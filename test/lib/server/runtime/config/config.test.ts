@@ -5,7 +5,7 @@ import {
   readSecondaryConfig,
 } from '../../../../../src/lib/server/runtime/config/config.ts';
 import type { Environment } from '../../../../../src/lib/server/runtime/config/env-parser.ts';
-import { problemsOf } from './problems.ts';
+import { problemsOf } from '../../../../../harness/server/runtime/config/problems.ts';
 
 const master = (env: Environment) => readMasterConfig(env, false);
 const secondary = (env: Environment) => readSecondaryConfig(env, false);

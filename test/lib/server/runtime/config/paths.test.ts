@@ -12,7 +12,7 @@ import {
   readDataDirectory,
   readFilePath,
 } from '../../../../../src/lib/server/runtime/config/paths.ts';
-import { newDirectory } from '../../../../support/directory.ts';
+import { newDirectory } from '../../../../../harness/support/directory.ts';
 
 /** Parses `DATA_DIR` in an environment that also sets `HOME` and `BASE`. */
 function read(DATA_DIR: string, HOME = '/home/me') {

@@ -16,7 +16,7 @@ import {
   SETTINGS,
   type SettingName,
 } from '../../../../../src/lib/server/runtime/config/settings.ts';
-import { problemsOf } from './problems.ts';
+import { problemsOf } from '../../../../../harness/server/runtime/config/problems.ts';
 
 /** Invalid as an address, name, path, number, keyword, URL or token. */
 const INVALID = 'a /\u0007b';

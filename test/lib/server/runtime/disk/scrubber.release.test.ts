@@ -13,9 +13,9 @@ import {
 } from '../../../../../src/lib/server/runtime/disk/scrubber.ts';
 import { Logger } from '../../../../../src/lib/server/runtime/logging/logger.ts';
 import type { Disk } from '../../../../../src/lib/server/storage/disk.ts';
-import { newDirectory } from '../../../../support/directory.ts';
-import { flipBit, indexPaths, quickDisk } from '../../storage/sealed-support.ts';
-import { append, failure, logFiles, type Opened, using } from '../../storage/support.ts';
+import { newDirectory } from '../../../../../harness/support/directory.ts';
+import { flipBit, indexPaths, quickDisk } from '../../../../../harness/server/storage/sealed-support.ts';
+import { append, failure, logFiles, type Opened, using } from '../../../../../harness/server/storage/support.ts';
 
 /** Two sealed segments of two entries each. An entry is one block, and takes one read. */
 async function writeLog(t: TestContext, entryBytes = 1024 * 1024): Promise<string> {

@@ -19,21 +19,21 @@ import {
   type NodeView,
   renderMetrics,
 } from '../../../../../src/lib/server/runtime/metrics/metrics.ts';
-import { type Range, scrape, selectValue } from '../../../../processes/monitoring/metric-checks.ts';
-import { newDirectory } from '../../../../support/directory.ts';
+import { type Range, scrape, selectValue } from '../../../../../harness/monitoring/metric-checks.ts';
+import { newDirectory } from '../../../../../harness/support/directory.ts';
 import {
   health,
   mustAppend,
   request,
   setFaults,
   waitForLength,
-} from '../../../../support/http/client.ts';
-import { ConsumerAt } from '../../../../support/http/consumers.ts';
-import { kill, startCluster, startRecovered } from '../../../../support/nodes/local.ts';
-import { waitFor } from '../../../../support/wait.ts';
-import { NodeHarness } from '../../core/node-harness.ts';
-import { quickDisk } from '../../storage/sealed-support.ts';
-import { append, using } from '../../storage/support.ts';
+} from '../../../../../harness/support/http/client.ts';
+import { ConsumerAt } from '../../../../../harness/support/http/consumers.ts';
+import { kill, startCluster, startRecovered } from '../../../../../harness/support/nodes/local.ts';
+import { waitFor } from '../../../../../harness/support/wait.ts';
+import { NodeHarness } from '../../../../../harness/server/core/node-harness.ts';
+import { quickDisk } from '../../../../../harness/server/storage/sealed-support.ts';
+import { append, using } from '../../../../../harness/server/storage/support.ts';
 
 /** The last words, before any `_total`, of metrics without a unit. Any other metric needs a case. */
 const UNITLESS_WORDS = [

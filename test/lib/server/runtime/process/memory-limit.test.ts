@@ -16,7 +16,7 @@ import {
   readMemoryLimit,
 } from '../../../../../src/lib/server/runtime/process/memory-limit.ts';
 import { buildRole, parseConfig } from '../../../../../src/lib/server/runtime/start.ts';
-import { waitFor } from '../../../../support/wait.ts';
+import { waitFor } from '../../../../../harness/support/wait.ts';
 
 const MIB = 2 ** 20;
 

@@ -8,7 +8,7 @@ import {
   computeConnectionsMax,
   readOpenFilesMax,
 } from '../../../../../src/lib/server/runtime/process/open-files.ts';
-import { newDirectory } from '../../../../support/directory.ts';
+import { newDirectory } from '../../../../../harness/support/directory.ts';
 
 const UNLIMITED = Number.POSITIVE_INFINITY;
 

@@ -1,0 +1,30 @@
+/**
+ * Free text is not part of the compatibility promise, but the tests of the newest release quote it.
+ * These replacements make them expect the current wording, as strictly as they expected the old one.
+ * The masks of `differences.ts` are applied in the same way.
+ */
+import assert from 'node:assert/strict';
+import { DIFFERENCES } from './differences.ts';
+
+export interface Rewording {
+  /** The path of a test or support file in the newest release. */
+  readonly file: string;
+  /** The new source text by the old one. */
+  readonly texts: Readonly<Record<string, string>>;
+}
+
+export const REWORDINGS: readonly Rewording[] = [...DIFFERENCES.flatMap(({ masks = [] }) => masks)];
+
+/** Applies the rewordings to the source of a test file. Throws if one of them matches nothing. */
+export function reword(file: string, source: string, rewordings = REWORDINGS): string {
+  const applicable = rewordings.filter((one) => one.file === file);
+  let result = source;
+  for (const [before, after] of applicable.flatMap(({ texts }) => Object.entries(texts))) {
+    assert(
+      result.includes(before),
+      `stale entry in rewordings.ts or differences.ts: ${file}: ${before}`,
+    );
+    result = result.split(before).join(after);
+  }
+  return result;
+}
