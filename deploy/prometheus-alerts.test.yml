@@ -1073,7 +1073,7 @@ tests:
               description: "Its oldest unfinished message has used 250% of the retention. From 100% on it holds the log, which grows until appends get 507."
               runbook: docs/operate/runbooks.md#consumer-holds-the-log
       - { alertname: ReplicatedLogConsumerHoldsLog, eval_time: 5m, exp_alerts: [] }
-  # test/deploy/backup-alert.slow.test.ts has the cases that take days.
+  # e2e/monitoring/backup-alert.slow.ts has the cases that take days.
   - name: ReplicatedLogBackupOverdue
     interval: 1m
     input_series:

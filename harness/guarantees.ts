@@ -28,19 +28,19 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
   },
   'docs/build/streams.md#lifetimes': {
     'A gateway logs how many streams expire':
-      'test/streams/lifetimes.slow.test.ts: logs how many streams expire, but not those that expired before its start',
+      'e2e/streams/lifetimes.slow.ts: logs how many streams expire, but not those that expired before its start',
     'A gateway warns if streams expire sooner than its `--lifetime` says':
-      'test/streams/lifetimes.slow.test.ts: is degraded while streams expire sooner than its --lifetime says',
+      'e2e/streams/lifetimes.slow.ts: is degraded while streams expire sooner than its --lifetime says',
     'Older gateways reject the format of a renewal':
       'test/lib/streams/lifetimes.test.ts: is written in format 4',
   },
   'docs/build/streams.md#restore': {
     'A restore with `--renew-lifetimes` keeps every stream without its own expiry':
-      'test/streams/backups.slow.test.ts: that is eight days old restores whole with --renew-lifetimes',
+      'e2e/streams/backups.slow.ts: that is eight days old restores whole with --renew-lifetimes',
   },
   'docs/guarantees.md#time-limits-and-shutdowns': {
     'A write that reports success survives a failover, whatever ends its wait':
-      'test/processes/write-concern/table.slow.test.ts: reports no success for a write that a failover loses',
+      'e2e/write-concern/table.slow.ts: reports no success for a write that a failover loses',
   },
   'docs/reference/client.md#decide': {
     'A `null` is not based on a stale history':
@@ -62,49 +62,49 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
     'A history never mixes two logs':
       'test/client/decide/history.test.ts: drops the matches of a replaced log after null',
     'Python confirms a decision that appends nothing':
-      'test/client/python/decide.slow.test.ts: decides again after an exception on a stale history, with the fixed master',
+      'e2e/python/decide.slow.ts: decides again after an exception on a stale history, with the fixed master',
     "A Python decision sees its client's appends":
-      "test/client/python/decide.slow.test.ts: sees the client's own append in its first run",
+      "e2e/python/decide.slow.ts: sees the client's own append in its first run",
     'A Python decider sees each entry once':
-      'test/client/python/decide.slow.test.ts: repeats no entry after a read at a node that is behind the previous one',
+      'e2e/python/decide.slow.ts: repeats no entry after a read at a node that is behind the previous one',
   },
   'docs/reference/read-models.md#project': {
     '`tx` ends with its handler':
-      'test/processes/postgres/read-model/project.slow.test.ts: rejects a statement on the tx of an earlier event, and warns once',
+      'e2e/read-models/project.slow.ts: rejects a statement on the tx of an earlier event, and warns once',
     '`tx` cannot end the transaction':
-      'test/processes/postgres/read-model/project.slow.test.ts: rejects a COMMIT, also behind another statement',
+      'e2e/read-models/project.slow.ts: rejects a COMMIT, also behind another statement',
     '`project` closes the connection of a failed handler':
-      'test/processes/postgres/read-model/project.slow.test.ts: closes the connection of each handler that hangs, and rejects its later statements',
+      'e2e/read-models/project.slow.ts: closes the connection of each handler that hangs, and rejects its later statements',
     'A handler that gives up after a rejected statement fails its event':
-      'test/processes/postgres/read-model/project.slow.test.ts: fails an event whose handler gives up after a rejected BEGIN, and applies the earlier events',
+      'e2e/read-models/project.slow.ts: fails an event whose handler gives up after a rejected BEGIN, and applies the earlier events',
     'An event cannot roll back an earlier one':
-      "test/processes/postgres/read-model/project.slow.test.ts: fails an event that rolls back to an earlier event's savepoint without a savepoint of its own",
+      "e2e/read-models/project.slow.ts: fails an event that rolls back to an earlier event's savepoint without a savepoint of its own",
     'A caught `query_timeout` fails the event':
-      'test/processes/postgres/read-model/project.slow.test.ts: fails an event whose handler has caught a query_timeout',
+      'e2e/read-models/project.slow.ts: fails an event whose handler has caught a query_timeout',
     '`follow` ends a transaction whose ROLLBACK has timed out':
-      'test/processes/postgres/read-model/rollback-timeout.slow.test.ts: ends the transaction if the handler rethrows',
+      'e2e/read-models/rollback-timeout.slow.ts: ends the transaction if the handler rethrows',
     'Read models do not conflict':
-      'test/processes/postgres/read-model/exactly-once.slow.test.ts: follow does not conflict with another read model under SERIALIZABLE',
+      'e2e/read-models/exactly-once.slow.ts: follow does not conflict with another read model under SERIALIZABLE',
     'A read model applies each event once':
-      'test/processes/postgres/read-model/exactly-once.slow.test.ts: gives no entries to a copy that was frozen before its transaction',
+      'e2e/read-models/exactly-once.slow.ts: gives no entries to a copy that was frozen before its transaction',
     'A checkpoint advances only in a transaction':
-      'test/processes/postgres/read-model/exactly-once.slow.test.ts: keeps its checkpoint if take gets the pool',
+      'e2e/read-models/exactly-once.slow.ts: keeps its checkpoint if take gets the pool',
     'A hung handler loses its lock':
-      'test/processes/postgres/read-model/failures.slow.test.ts: retries a handler that hangs in JavaScript, which applies nothing later',
+      'e2e/read-models/failures.slow.ts: retries a handler that hangs in JavaScript, which applies nothing later',
     'A changed filter is reported':
-      'test/processes/postgres/read-model/checkpoints.slow.test.ts: reports a changed filter, but accepts another form of the same',
+      'e2e/read-models/checkpoints.slow.ts: reports a changed filter, but accepts another form of the same',
     'No transaction ends inside an atomic append':
-      'test/processes/postgres/read-model/exactly-once.slow.test.ts: ends no transaction inside an append, also across the batches of a read',
+      'e2e/read-models/exactly-once.slow.ts: ends no transaction inside an append, also across the batches of a read',
     'A rollback without an error is reported':
-      'test/processes/postgres/read-model/exactly-once.slow.test.ts: reports and retries a transaction that the handler has rolled back without throwing',
+      'e2e/read-models/exactly-once.slow.ts: reports and retries a transaction that the handler has rolled back without throwing',
     'A failing event is reported after the earlier appends are applied':
-      'test/processes/postgres/read-model/failures.slow.test.ts: reports the seq of a failing event after it has applied the earlier appends, and retries',
+      'e2e/read-models/failures.slow.ts: reports the seq of a failing event after it has applied the earlier appends, and retries',
     'An unknown type waits for newer code':
-      'test/processes/postgres/read-model/failures.slow.test.ts: waits before the append of an unknown type until newer code runs',
+      'e2e/read-models/failures.slow.ts: waits before the append of an unknown type until newer code runs',
     '`caughtUp` waits for the whole backlog':
-      'test/processes/postgres/read-model/caught-up.slow.test.ts: caughtUp waits for the end of a long backlog, and warns while it is stuck',
+      'e2e/read-models/caught-up.slow.ts: caughtUp waits for the end of a long backlog, and warns while it is stuck',
     'A read model reports a log that has lost its events':
-      'test/processes/postgres/read-model/checkpoints.slow.test.ts: reports an older copy of the log, which has the same id',
+      'e2e/read-models/checkpoints.slow.ts: reports an older copy of the log, which has the same id',
   },
   'docs/reference/entities.md#guarantees': {
     'A command appends nothing on an outdated state':
@@ -136,7 +136,7 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
     '`decideAcross` checks all its entities':
       'test/client/entities/commands.test.ts: appends nothing if an entity that it has only read is outdated',
     'A busy entity pauses for other processes':
-      'test/client/entities/fairness.slow.test.ts: a busy entity starts no cycle during its pause',
+      'e2e/entities/fairness.slow.ts: a busy entity starts no cycle during its pause',
     "Entities do not share a schema's default":
       "test/client/entities/shared-objects.test.ts: evolve may modify a schema's default in the event that has it",
     "`evolve` recognizes a transform's constant":
@@ -158,9 +158,9 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
     "A repeat's run on an outdated state is discarded":
       'test/client/entities/seen-ids.test.ts: is a duplicate if its decider returns too large an event on an outdated state',
     'A burst finishes beside another writer':
-      'test/client/entities/fairness.slow.test.ts: a burst of slow commands finishes beside a writer that appends regularly',
+      'e2e/entities/fairness.slow.ts: a burst of slow commands finishes beside a writer that appends regularly',
     'A command warns after 10 s of conflicts':
-      'test/client/entities/fairness.slow.test.ts: a slow command warns after 10 s of conflicts',
+      'e2e/entities/fairness.slow.ts: a slow command warns after 10 s of conflicts',
     "A static render fails no other request's command":
       'test/client/read/static-render.test.ts: fails no command that shares the cycle of its load',
     '`load` ends a static render':
@@ -168,33 +168,33 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
   },
   'docs/reference/jobs.md#work': {
     'The results of a job are appended exactly once':
-      'test/client/events/work.slow.test.ts: appends the results of a job once, although it runs twice',
+      'e2e/jobs/events/work.slow.ts: appends the results of a job once, although it runs twice',
     'The results of a job are appended at `majority`':
-      'test/client/events/work.slow.test.ts: appends the results at majority',
+      'e2e/jobs/events/work.slow.ts: appends the results at majority',
     'All results of a job are one batch':
-      'test/client/events/work.slow.test.ts: appends all emitted events as one batch, as they were at each call',
+      'e2e/jobs/events/work.slow.ts: appends all emitted events as one batch, as they were at each call',
     'The return value of a handler is ignored':
-      'test/client/events/work.slow.test.ts: calls the handler of each type, and ignores what it returns',
+      'e2e/jobs/events/work.slow.ts: calls the handler of each type, and ignores what it returns',
     'A job that throws is retried, and its results are dropped':
-      'test/client/events/work.slow.test.ts: drops the emitted events of an attempt that throws',
+      'e2e/jobs/events/work.slow.ts: drops the emitted events of an attempt that throws',
     'A `Snooze` costs no attempt, and a `PermanentError` makes a dead letter at once':
-      'test/client/events/work.slow.test.ts: counts an attempt for an error but not for a Snooze, and stops at a PermanentError',
+      'e2e/jobs/events/work.slow.ts: counts an attempt for an error but not for a Snooze, and stops at a PermanentError',
     '`emit` throws after its handler has ended or timed out':
-      'test/client/events/work.slow.test.ts: throws from emit after the handler has returned, thrown or timed out',
+      'e2e/jobs/events/work.slow.ts: throws from emit after the handler has returned, thrown or timed out',
     'An invalid result makes a dead letter, and no result is appended':
-      'test/client/events/work.slow.test.ts: makes a dead letter at once of a job that emits an invalid event, and appends none of its results',
+      'e2e/jobs/events/work.slow.ts: makes a dead letter at once of a job that emits an invalid event, and appends none of its results',
     'The signal of a job aborts after `handlerTimeoutMs`':
-      'test/client/events/work.slow.test.ts: aborts the signal after handlerTimeoutMs',
+      'e2e/jobs/events/work.slow.ts: aborts the signal after handlerTimeoutMs',
     'A stopping worker aborts a slow job, which costs no attempt':
-      'test/client/events/work.slow.test.ts: aborts the signal 5 s after a stop, and releases the job at no cost of an attempt',
+      'e2e/jobs/events/work.slow.ts: aborts the signal 5 s after a stop, and releases the job at no cost of an attempt',
     'A type without a handler waits for another worker, in order, and costs no attempt':
-      "test/client/events/work.slow.test.ts: keeps a key's order while a type waits for a worker that has its handler",
+      "e2e/jobs/events/work.slow.ts: keeps a key's order while a type waits for a worker that has its handler",
     'A type without a handler fails after an hour':
       'test/client/events/missing-handlers.test.ts: fails a job that it has postponed for an hour, and warns once',
     'A job that fails its schema is retried':
-      'test/client/events/work.slow.test.ts: retries an event that fails its schema, synchronous or not',
+      'e2e/jobs/events/work.slow.ts: retries an event that fails its schema, synchronous or not',
     'A message that is no event is a dead letter at once':
-      'test/client/events/work.slow.test.ts: makes a dead letter at once of a message that is no event',
+      'e2e/jobs/events/work.slow.ts: makes a dead letter at once of a message that is no event',
     'A result waits for room in a full log, and its handler runs once':
       'test/client/events/full-log.test.ts: keeps a result until there is room, and runs its handler once',
     'A result that can never fit is a failed attempt':
@@ -212,33 +212,33 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
   },
   'docs/reference/jobs.md#onfinalfailure': {
     '`onFinalFailure` is called after a crash in the last attempt':
-      'test/client/events/final-failure-crashes.slow.test.ts: calls onFinalFailure after a crash in the last attempt, and continues with the key',
+      'e2e/jobs/events/final-failure-crashes.slow.ts: calls onFinalFailure after a crash in the last attempt, and continues with the key',
     "The log gets the handler's events or those of `onFinalFailure`, never both":
-      "test/client/events/final-failure-crashes.slow.test.ts: keeps only the handler's events if a crash has hidden its success",
+      "e2e/jobs/events/final-failure-crashes.slow.ts: keeps only the handler's events if a crash has hidden its success",
   },
   'docs/reference/jobs.md#schedule': {
     'Each tick is appended once, however many copies run':
-      'test/client/events/schedule.slow.test.ts: appends each tick once from eight copies',
+      'e2e/jobs/events/schedule.slow.ts: appends each tick once from eight copies',
     'A tick is appended at `majority`':
-      'test/client/events/schedule.slow.test.ts: appends a tick at majority',
+      'e2e/jobs/events/schedule.slow.ts: appends a tick at majority',
     'Tick times only increase, also while two versions run':
-      'test/client/events/schedule.slow.test.ts: drops the earlier tick of a slow copy after another version has appended a later one',
+      'e2e/jobs/events/schedule.slow.ts: drops the earlier tick of a slow copy after another version has appended a later one',
     'A new schedule begins after now, and appends no tick early':
-      'test/client/events/schedule.slow.test.ts: begins after now, at a multiple of everyMs, and tags the event',
+      'e2e/jobs/events/schedule.slow.ts: begins after now, at a multiple of everyMs, and tags the event',
     'After downtime only the newest missed tick is appended':
-      'test/client/events/schedule.slow.test.ts: catches up after downtime with missed: undefined',
+      'e2e/jobs/events/schedule.slow.ts: catches up after downtime with missed: undefined',
     "With `missed: 'all'` each missed tick is appended, in order":
-      'test/client/events/schedule.slow.test.ts: catches up after downtime with missed: all',
+      'e2e/jobs/events/schedule.slow.ts: catches up after downtime with missed: all',
     'A schedule outlasts an outage, and warns once':
-      'test/client/events/schedule-faults.slow.test.ts: warns once during an outage, and then appends only the latest tick',
+      'e2e/jobs/events/schedule-faults.slow.ts: warns once during an outage, and then appends only the latest tick',
     'A schedule outlasts a full log':
-      'test/client/events/schedule-faults.slow.test.ts: warns about a full log, and appends the tick after a trim',
+      'e2e/jobs/events/schedule-faults.slow.ts: warns about a full log, and appends the tick after a trim',
     'A tick that retention has removed is not repeated':
-      'test/client/events/schedule-faults.slow.test.ts: does not repeat a tick that another copy has appended, and that is trimmed, and warns',
+      'e2e/jobs/events/schedule-faults.slow.ts: does not repeat a tick that another copy has appended, and that is trimmed, and warns',
     "After a restore, a schedule continues from the backup's newest tick":
-      'test/client/events/schedule-faults.slow.test.ts: appends the ticks again that a shorter restored log lacks',
+      'e2e/jobs/events/schedule-faults.slow.ts: appends the ticks again that a shorter restored log lacks',
     'A tick that a restored log has is not repeated':
-      'test/client/events/schedule-faults.slow.test.ts: does not repeat a tick that a restored log has before the seq that was read',
+      'e2e/jobs/events/schedule-faults.slow.ts: does not repeat a tick that a restored log has before the seq that was read',
     'With `since`, a downtime below half the retention misses no tick':
       'test/client/events/schedule-seeds.test.ts: appends each tick once in a log with traffic, after downtimes below half the retention',
     'With `since`, clocks that differ repeat no trimmed tick':
@@ -250,7 +250,7 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
     "With `since`, a result with the schedule's tag loses no tick":
       'test/client/events/schedule-since.test.ts: loses no tick to a conflict with a result that copies the tag',
     'A trim of older messages skips no tick of a running schedule':
-      'test/client/events/schedule-faults.slow.test.ts: appends a tick although a message from during its wait is trimmed just before the tick',
+      'e2e/jobs/events/schedule-faults.slow.ts: appends a tick although a message from during its wait is trimmed just before the tick',
     'The allowance for clock skew is at most a quarter of the retention':
       'test/client/events/schedule-since.test.ts: allows for a skew of exactly 50000 ms with RETAIN_MS=200000',
     'No tick at or before `since` is appended':
@@ -296,79 +296,79 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
     'A new master waits for one interval':
       'test/lib/server/consumers/delivery/rate-limits.test.ts: makes a new master wait for one interval',
     'A worker prefetches nothing from a consumer that has a limit':
-      'test/client/consume/rates.slow.test.ts: keeps a worker from prefetching',
+      'e2e/jobs/consume/rates.slow.ts: keeps a worker from prefetching',
   },
   'docs/reference/postgres.md#guarantees': {
     'Each committed row is appended exactly once':
-      'test/processes/postgres/relay.slow.test.ts: repeats nothing that a dead relay has appended but not recorded',
+      'e2e/outbox/relay.slow.ts: repeats nothing that a dead relay has appended but not recorded',
     'A row is appended at `majority`':
-      'test/processes/postgres/relay.slow.test.ts: records a row as sent once a majority has stored it',
+      'e2e/outbox/relay.slow.ts: records a row as sent once a majority has stored it',
     'A frozen relay repeats no trimmed row':
-      'test/processes/postgres/relay.slow.test.ts: repeats nothing when it wakes up after a trim has removed its keys',
+      'e2e/outbox/relay.slow.ts: repeats nothing when it wakes up after a trim has removed its keys',
     'A rolled-back row is never appended':
-      'test/processes/postgres/outbox.slow.test.ts: appends the events of a commit with their tags, and none of a rollback',
+      'e2e/outbox/outbox.slow.ts: appends the events of a commit with their tags, and none of a rollback',
     'A row that was committed and due before another was added is appended first':
-      'test/processes/postgres/transactions.slow.test.ts: an old transaction, a past runAt and a replacement all come after an earlier commit',
+      'e2e/outbox/transactions.slow.ts: an old transaction, a past runAt and a replacement all come after an earlier commit',
     'A row waits for its `runAt`, and can be replaced or cancelled until then':
-      'test/processes/postgres/outbox.slow.test.ts: moves and cancels a scheduled row by its name, until it is sent',
+      'e2e/outbox/outbox.slow.ts: moves and cancels a scheduled row by its name, until it is sent',
     'A transaction that commits late is not skipped':
-      'test/processes/postgres/transactions.slow.test.ts: a transaction that commits late neither holds up later rows nor is skipped',
+      'e2e/outbox/transactions.slow.ts: a transaction that commits late neither holds up later rows nor is skipped',
     'A row counts as sent once its append has begun':
-      'test/processes/postgres/transactions.slow.test.ts: a claimed row is neither cancelled nor replaced, and no call waits for its relay',
+      'e2e/outbox/transactions.slow.ts: a claimed row is neither cancelled nor replaced, and no call waits for its relay',
     'No transaction waits for the log':
-      'test/processes/postgres/transactions.slow.test.ts: a row can be cancelled while the log is down',
+      'e2e/outbox/transactions.slow.ts: a row can be cancelled while the log is down',
     'A crash of Postgres undoes no appended row':
-      'test/processes/postgres/relay.slow.test.ts: appends no row that a crash of Postgres can undo, with synchronous_commit=off',
+      'e2e/outbox/relay.slow.ts: appends no row that a crash of Postgres can undo, with synchronous_commit=off',
     'A restore of the log loses no row':
-      'test/processes/postgres/restores.slow.test.ts: an idle relay notices a restore, and appends what the backup lacks',
+      'e2e/outbox/restores.slow.ts: an idle relay notices a restore, and appends what the backup lacks',
     'A rejected row is kept and reported, and blocks no other':
-      'test/processes/postgres/relay.slow.test.ts: keeps and reports the rows that the log rejects, and appends the others in order',
+      'e2e/outbox/relay.slow.ts: keeps and reports the rows that the log rejects, and appends the others in order',
     'A wrong token fails no row':
-      'test/processes/postgres/relay.slow.test.ts: fails no row after a 403, and leaves the work to another relay',
+      'e2e/outbox/relay.slow.ts: fails no row after a 403, and leaves the work to another relay',
   },
   'docs/reference/postgres.md#relay': {
     'A relay works behind a pooler with a stale replica':
-      'test/processes/postgres/replicas.slow.test.ts: appends the rows that the replica lacks, and sends them again after a restore',
+      'e2e/outbox/replicas.slow.ts: appends the rows that the replica lacks, and sends them again after a restore',
     'A relay never reads from a replica':
-      'test/processes/postgres/replicas.slow.test.ts: on the replica itself, migrate and status work, and a relay reports its first poll',
+      'e2e/outbox/replicas.slow.ts: on the replica itself, migrate and status work, and a relay reports its first poll',
     'A relay piles up no server processes':
-      'test/processes/postgres/pool.slow.test.ts: with a query_timeout leaves one waiting server process after LOCK outbox',
+      'e2e/outbox/pool.slow.ts: with a query_timeout leaves one waiting server process after LOCK outbox',
     'A relay outlasts emptied tables':
-      'test/processes/postgres/repair.slow.test.ts: is rebuilt by a running relay, without a warning, after all tables are emptied',
+      'e2e/outbox/repair.slow.ts: is rebuilt by a running relay, without a warning, after all tables are emptied',
     'A data-only dump loses and repeats no row':
-      'test/processes/postgres/repair.slow.test.ts: is rebuilt by migrate after a data-only dump, which repeats no trimmed row',
+      'e2e/outbox/repair.slow.ts: is rebuilt by migrate after a data-only dump, which repeats no trimmed row',
     'Only an appended row is recorded as sent':
-      'test/processes/postgres/repair.slow.test.ts: takes no late receipt for a new row that has the turn of a truncated one',
+      'e2e/outbox/repair.slow.ts: takes no late receipt for a new row that has the turn of a truncated one',
     'An `add` wakes its relay':
-      "test/processes/postgres/wake.slow.test.ts: takes an idle holder's lease for its own row, outside the async context of the add",
+      "e2e/outbox/wake.slow.ts: takes an idle holder's lease for its own row, outside the async context of the add",
     'A relay is idle again after a rollback':
-      'test/processes/postgres/wake.slow.test.ts: returns to its poll interval after the extra polls for a rolled-back row',
+      'e2e/outbox/wake.slow.ts: returns to its poll interval after the extra polls for a rolled-back row',
     'A relay hands over when it stops':
-      'test/processes/postgres/wake.slow.test.ts: releases the lease if it stops in the pass that has taken it',
+      'e2e/outbox/wake.slow.ts: releases the lease if it stops in the pass that has taken it',
   },
   'docs/operate/backups.md#take-a-backup': {
     'A backup has all acknowledged messages and their keys, also through a failover':
-      'test/processes/backup/restore.slow.test.ts: taken under load, during a failover, restores a fixed and an elected cluster',
+      'e2e/backup/restore.slow.ts: taken under load, during a failover, restores a fixed and an elected cluster',
     'A backup has the consumers, also of nodes without disks':
-      'test/processes/backup/restore.slow.test.ts: of nodes without disks keeps a trimmed start, positions and a paused consumer',
+      'e2e/backup/restore.slow.ts: of nodes without disks keeps a trimmed start, positions and a paused consumer',
     'A backup has only committed messages, and warns unless a majority confirms its end':
-      'test/processes/backup/command.slow.test.ts: copies only committed messages and warns, if no majority confirms the end',
+      'e2e/backup/command.slow.ts: copies only committed messages and warns, if no majority confirms the end',
     'A backup prefers the master, and warns about consumers from another node':
-      'test/processes/backup/command.slow.test.ts: warns if it copies consumers from another node than the master',
+      'e2e/backup/command.slow.ts: warns if it copies consumers from another node than the master',
     'A second backup fetches only what is new':
-      'test/processes/backup/command.slow.test.ts: adds only what is new, and leaves sealed segments as they are',
+      'e2e/backup/command.slow.ts: adds only what is new, and leaves sealed segments as they are',
     'A backup keeps trimmed messages, unless `--trim` is given':
-      'test/processes/backup/command.slow.test.ts: keeps messages that the cluster has trimmed, unless --trim is given',
+      'e2e/backup/command.slow.ts: keeps messages that the cluster has trimmed, unless --trim is given',
     'A killed run leaves the previous backup whole':
-      'test/processes/backup/crashes.slow.test.ts: leaves the previous backup whole after kill, and the next run continues',
+      'e2e/backup/crashes.slow.ts: leaves the previous backup whole after kill, and the next run continues',
     'A failed run leaves the previous backup whole':
-      'test/processes/backup/crashes.slow.test.ts: leaves the previous backup whole after ENOSPC, and the next run continues',
+      'e2e/backup/crashes.slow.ts: leaves the previous backup whole after ENOSPC, and the next run continues',
     '`verify` and the nodes reject an unfinished first backup':
-      'test/processes/backup/command.slow.test.ts: leaves an interrupted first backup marked as unfinished, until a later run',
+      'e2e/backup/command.slow.ts: leaves an interrupted first backup marked as unfinished, until a later run',
     'A later backup does not change a copy with hard links':
-      'test/processes/backup/command.slow.test.ts: leaves a copy that was made with hard links as it is',
+      'e2e/backup/command.slow.ts: leaves a copy that was made with hard links as it is',
     'A backup that cannot be continued stays unchanged':
-      'test/processes/backup/restore.slow.test.ts: is not continued from a cluster that an older backup has restored',
+      'e2e/backup/restore.slow.ts: is not continued from a cluster that an older backup has restored',
   },
   'docs/operate/backups.md#verify-a-backup': {
     '`verify` checks every checksum':
@@ -380,17 +380,17 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
   },
   'docs/operate/backups.md#restore': {
     'A restored log has a new log id':
-      'test/processes/backup/restore-command.slow.test.ts: gives all directories of one run the same new log id, and each run another',
+      'e2e/backup/restore-command.slow.ts: gives all directories of one run the same new log id, and each run another',
     'A restore keeps seqs, times and tags, and leaves the backup unchanged':
-      'test/processes/backup/restore-command.slow.test.ts: keeps the entries and tags of a trimmed, torn log with FSYNC=always',
+      'e2e/backup/restore-command.slow.ts: keeps the entries and tags of a trimmed, torn log with FSYNC=always',
     'A restore rejects a damaged backup, and a directory that is not empty':
-      'test/processes/backup/restore-command.slow.test.ts: rejects a mistake with its exit code, and changes nothing',
+      'e2e/backup/restore-command.slow.ts: rejects a mistake with its exit code, and changes nothing',
     'No node opens an unfinished restore, which can be run again':
-      'test/processes/backup/restore-command.slow.test.ts: after kill leaves no partial log that a node opens, and can be run again',
+      'e2e/backup/restore-command.slow.ts: after kill leaves no partial log that a node opens, and can be run again',
   },
   'docs/operate/backups.md#the-application-after-a-restore': {
     'Restored jobs keep their idempotency keys, and no earlier delivery id counts':
-      'test/processes/backup/restore-command.slow.test.ts: expires the delivery ids of later resets and of another restore, and keeps the keys',
+      'e2e/backup/restore-command.slow.ts: expires the delivery ids of later resets and of another restore, and keeps the keys',
     'Jobs that were in flight come again at once, which costs no attempt':
       'test/lib/server/replication/backup-rules.test.ts: releases the deliveries in flight in a restore, without counting their attempt',
     'Consumers deliver the new messages that take the seqs of lost messages':
@@ -398,19 +398,19 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
     'The result of a job of the old log is rejected':
       'test/client/consume/expired-results.test.ts: of another log are rejected through a member that forwards them',
     'A tail of the old log is reset':
-      'test/processes/backup/restore-command.slow.test.ts: makes a tail of the old log reset with other-log',
+      'e2e/backup/restore-command.slow.ts: makes a tail of the old log reset with other-log',
   },
   'docs/operate/monitoring.md#alerts-and-dashboard': {
     'A metric shows that a consumer has no workers':
-      'test/processes/monitoring/alert-metrics.slow.test.ts: report a pull age of 0 while a worker waits, which grows once it has stopped',
+      'e2e/monitoring/alert-metrics.slow.ts: report a pull age of 0 while a worker waits, which grows once it has stopped',
     'An alert fires before retention drops a job':
-      'test/processes/monitoring/early-alerts.slow.test.ts: fires before RETAIN_MS drops a stuck job',
+      'e2e/monitoring/early-alerts.slow.ts: fires before RETAIN_MS drops a stuck job',
     'A snoozed job counts as unfinished':
       'test/lib/server/consumers/status/oldest-unfinished.test.ts: counts from its append if it is snoozed',
     'A wait within `delayMs` raises no alert':
       'test/lib/server/consumers/status/oldest-unfinished.test.ts: counts only what delayMs leaves of the limit in ms',
     'An alert fires before the log is full':
-      'test/processes/monitoring/early-alerts.slow.test.ts: fires before the log reaches its limit',
+      'e2e/monitoring/early-alerts.slow.ts: fires before the log reaches its limit',
     'A metric shows the free space of the disk':
       'test/lib/server/runtime/disk/disk-gauge.test.ts: returns the current space without reserved blocks, from the first read on',
     'A full log is reported until it has room':
@@ -422,21 +422,21 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
   },
   'docs/reference/python.md#calls': {
     "Python's `decide` reads only committed entries":
-      'test/client/python/guarantees.slow.test.ts: passes only committed entries to the decider',
+      'e2e/python/guarantees.slow.ts: passes only committed entries to the decider',
     "Python's `decide` appends only to the log that it has read":
-      'test/client/python/guarantees.slow.test.ts: decides again if another log of the same length has replaced the one that it read',
+      'e2e/python/guarantees.slow.ts: decides again if another log of the same length has replaced the one that it read',
     "Python's `decide` appends once, with its `w` and `key`":
-      'test/client/python/guarantees.slow.test.ts: appends a decision once, with its w and key, although the response is lost',
+      'e2e/python/guarantees.slow.ts: appends a decision once, with its w and key, although the response is lost',
     'A Python read or tail has the read concern of its query':
-      'test/client/python/guarantees.slow.test.ts: return an uncommitted entry only at local, also with a filter and in a tail',
+      'e2e/python/guarantees.slow.ts: return an uncommitted entry only at local, also with a filter and in a tail',
     'A Python append waits for `w`, and its retries keep its key and conditions':
-      'test/client/python/guarantees.slow.test.ts: keeps its key, w and conditions at every node, until w is met',
+      'e2e/python/guarantees.slow.ts: keeps its key, w and conditions at every node, until w is met',
   },
   'docs/reference/python.md#workers': {
     'The result of a Python handler is appended at `majority`':
-      'test/client/python/guarantees.slow.test.ts: is one batch at majority, with the key of its delivery',
+      'e2e/python/guarantees.slow.ts: is one batch at majority, with the key of its delivery',
     'A Python worker acknowledges a message only after its result is committed':
-      'test/client/python/guarantees.slow.test.ts: is committed before the ack although WAIT_S is 0',
+      'e2e/python/guarantees.slow.ts: is committed before the ack although WAIT_S is 0',
   },
 };
 
@@ -448,15 +448,15 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
     'Every secondary converges to the log of the newest master':
       'test/lib/server/core/log/apply.test.ts: ends with exactly the log of the last master, in 300 random histories',
     'Anything that a master accepts can be replicated, read, stored and recovered':
-      'test/processes/appends/largest.slow.test.ts: is replicated, read, read from disk, and recovered from a secondary',
+      'e2e/appends/largest.slow.ts: is replicated, read, read from disk, and recovered from a secondary',
     'A log of any number of epochs can be replicated and recovered':
-      'test/processes/replication/epochs.slow.test.ts: is replicated, recovered from disk and from a secondary, and accepts appends',
+      'e2e/replication/epochs.slow.ts: is replicated, recovered from disk and from a secondary, and accepts appends',
     'No frame can exhaust the epochs':
-      'test/processes/replication/epochs.slow.test.ts: is reused by each following master, which still accepts appends',
+      'e2e/replication/epochs.slow.ts: is reused by each following master, which still accepts appends',
     'A node that lost its data is complete again once it has caught up':
       'test/processes/replication/recovery.test.ts: is complete again once it has every entry that existed when it rejoined',
     'A rolling restart that waits for readiness loses nothing that all nodes had acknowledged':
-      'test/processes/upgrades/roll-out.slow.test.ts: keeps every w=all append, because a node is ready only once it has caught up',
+      'e2e/compatibility/upgrades/roll-out.slow.ts: keeps every w=all append, because a node is ready only once it has caught up',
   },
   'docs/guarantees.md#what-each-w-survives': {
     'An append is acknowledged once `w` nodes have stored it':
@@ -466,79 +466,79 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
     'A restarted node counts only for what it still has':
       'test/lib/server/core/replication/progress.test.ts: from a new incarnation replaces the acked length, up or down',
     'With disks all processes may be killed at once':
-      'test/processes/storage/disk.slow.test.ts: keep every acknowledged append after SIGKILL of all nodes, FSYNC=always',
+      'e2e/storage/disk.slow.ts: keep every acknowledged append after SIGKILL of all nodes, FSYNC=always',
     'A master without secondaries keeps its whole log across a kill':
-      'test/processes/storage/disk.slow.test.ts: recover a lone master from its own disk, in the next epoch',
+      'e2e/storage/disk.slow.ts: recover a lone master from its own disk, in the next epoch',
     'A master may be killed at any instant':
       'test/processes/storage/disk-kill.test.ts: a master that is killed at a random time keeps every acknowledged append',
     'A record torn by a crash is dropped and logged':
-      'test/processes/storage/disk.slow.test.ts: has its torn tail dropped, with a warning',
+      'e2e/storage/disk.slow.ts: has its torn tail dropped, with a warning',
     'A corrupt log is not served':
-      'test/processes/storage/disk.slow.test.ts: with a corrupt record causes exit code 65; a secondary catches up once the file is moved',
+      'e2e/storage/disk.slow.ts: with a corrupt record causes exit code 65; a secondary catches up once the file is moved',
     'A master with a full disk rejects appends and loses nothing':
-      'test/processes/storage/disk.slow.test.ts: on the master returns 507, loses nothing, and accepts appends once there is space',
+      'e2e/storage/disk.slow.ts: on the master returns 507, loses nothing, and accepts appends once there is space',
     'A secondary with a full disk delays no other node':
-      'test/processes/storage/disk.slow.test.ts: on a secondary blocks only appends that need it, and it catches up once there is space',
+      'e2e/storage/disk.slow.ts: on a secondary blocks only appends that need it, and it catches up once there is space',
     'Only one process can use a data directory':
-      'test/processes/storage/disk.slow.test.ts: that another process uses causes exit code 75 and does not disturb that process',
+      'e2e/storage/disk.slow.ts: that another process uses causes exit code 75 and does not disturb that process',
     'Truncated entries are logged and saved to a file':
-      'test/processes/storage/disk.slow.test.ts: save truncated entries in a side file and log the truncation',
+      'e2e/storage/disk.slow.ts: save truncated entries in a side file and log the truncation',
   },
   'docs/guarantees.md#what-each-read-shows': {
     '`local`: a tail is notified of the first truncated seq':
-      'test/processes/reads/tail-resets.slow.test.ts: gets a reset with the first truncated seq, from the node that had them and from others',
+      'e2e/reads/tail-resets.slow.ts: gets a reset with the first truncated seq, from the node that had them and from others',
     '`majority`: never returns entries that are truncated later':
       'test/lib/server/api/read/read-concern.test.ts: does not reset a tail when uncommitted entries are truncated',
     '`majority` with `minSeq`: a client reads its own writes':
       'test/lib/server/api/read/read-concern.test.ts: waits with `minSeq` until that seq is committed',
     '`linearizable`: returns everything acknowledged before the read':
-      'test/processes/elections/reads.slow.test.ts: returns every earlier acknowledged append, on every member',
+      'e2e/elections/reads.slow.ts: returns every earlier acknowledged append, on every member',
   },
   'docs/guarantees.md#order-and-retries': {
     'All nodes return the same bytes':
-      'test/lib/server/api/read/identical-reads.slow.test.ts: returns identical bytes for any history, key, message and page',
+      'e2e/reads/identical-reads.slow.ts: returns identical bytes for any history, key, message and page',
     'Message 4 is never visible before message 3':
       'test/processes/replication/replicate.test.ts: shows 1 - 1 - 1 - 1,2,3,4 when it receives 1, 3, 4, 2',
     'A secondary stores each message once, despite lost acks and retries':
-      'test/processes/replication/catch-up.slow.test.ts: without duplicates when its acks are lost or it fails at random',
+      'e2e/replication/catch-up.slow.ts: without duplicates when its acks are lost or it fails at random',
     'An idempotency key appends once':
       'test/processes/appends/api.test.ts: deduplicates appends by idempotency key, quoted or not',
     'A keyed batch is never split across frames':
       'test/lib/server/replication/fetch-route.test.ts: splits frames by message count and bytes, but never within a keyed append',
     'A keyed batch arrives intact over a slow link':
-      'test/processes/replication/slow-link.slow.test.ts: receives a keyed batch of 1 MB intact, without delaying other appends',
+      'e2e/replication/slow-link.slow.ts: receives a keyed batch of 1 MB intact, without delaying other appends',
     'A browser gets each message once, in order':
-      'test/browser/events.slow.test.ts: resumes on a restarted, empty secondary once it catches up, without gaps or duplicates',
+      'e2e/web-ui/events.slow.ts: resumes on a restarted, empty secondary once it catches up, without gaps or duplicates',
     'A tail is reset when the log is replaced':
-      'test/processes/reads/tail-resets.slow.test.ts: to a cluster that lost its memory gets an immediate reset and then the whole new log',
+      'e2e/reads/tail-resets.slow.ts: to a cluster that lost its memory gets an immediate reset and then the whole new log',
     'A tail is not reset because a node is behind':
-      'test/processes/reads/tail-resets.slow.test.ts: resumes at any node, even one that has just restarted empty',
+      'e2e/reads/tail-resets.slow.ts: resumes at any node, even one that has just restarted empty',
     'The tail of a client fails over from a partitioned node':
-      'test/client/cluster.slow.test.ts: fails a tail and reads over from a secondary that is partitioned from the master',
+      'e2e/client/cluster.slow.ts: fails a tail and reads over from a secondary that is partitioned from the master',
     'A stalled tail uses bounded memory':
-      'test/processes/http/endpoints-connections.slow.test.ts: use less than 64 MB when 20 of them tail a growing log',
+      'e2e/http/endpoints-connections.slow.ts: use less than 64 MB when 20 of them tail a growing log',
     'Blocked clients do not delay other clients':
-      'test/processes/http/endpoints-connections.slow.test.ts: are limited to 10,000; the next gets 503 and nothing is appended',
+      'e2e/http/endpoints-connections.slow.ts: are limited to 10,000; the next gets 503 and nothing is appended',
   },
   'docs/guarantees.md#consumers': {
     'A message that is not acknowledged in time is delivered again':
       'test/lib/server/consumers/consumer.test.ts: redelivers a message, and wakes a pull',
     'Workers get the messages of one key in order':
-      'test/client/consume/consume.slow.test.ts: shares the matches among workers, in order per key, with few requests',
+      'e2e/jobs/consume/consume.slow.ts: shares the matches among workers, in order per key, with few requests',
     'A dead letter blocks only its own key':
       'test/lib/server/consumers/consumer.test.ts: blocks only the key of a dead letter, until that is acknowledged',
     'A failover repeats no acknowledged message':
-      'test/processes/consumers/consumers.slow.test.ts: keep long polls through handovers and a crash, and repeat no acknowledged message',
+      'e2e/consumers/consumers.slow.ts: keep long polls through handovers and a crash, and repeat no acknowledged message',
     'A pull waits for a majority':
       'test/lib/server/consumers/coordinator.test.ts: ends when a majority has its version',
     'A result is in the log exactly once':
-      'test/client/consume/consume.slow.test.ts: continues through a failover, with each result in the log once',
+      'e2e/jobs/consume/consume.slow.ts: continues through a failover, with each result in the log once',
     'No message is delivered before it is due':
-      'test/processes/consumers/delays.slow.test.ts: a snooze keeps its due time through a failover',
+      'e2e/consumers/delays.slow.ts: a snooze keeps its due time through a failover',
     'A pause and a reset survive a crash':
-      'test/processes/consumers/delays.slow.test.ts: a forwarded pause and reset survive a crash of all members, and a retry changes nothing',
+      'e2e/consumers/delays.slow.ts: a forwarded pause and reset survive a crash of all members, and a retry changes nothing',
     'Consumers write no entries':
-      'test/lib/server/api/consumers.slow.test.ts: delivers one message by default, and writes nothing to the log',
+      'e2e/consumers/routes.slow.ts: delivers one message by default, and writes nothing to the log',
   },
   'docs/internals/recovery.md#how-a-master-starts': {
     'A new master adopts the most up-to-date log':
@@ -566,31 +566,31 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
     'A master that dies is replaced, and rejoins as a secondary':
       'test/processes/elections/elections.test.ts: is replaced, and rejoins as a secondary',
     'A retry appends a `w=1` entry that the next master lacks exactly once':
-      'test/processes/elections/fencing.slow.test.ts: returns 503 fenced; the new master does not have the entry and appends it once',
+      'e2e/elections/fencing.slow.ts: returns 503 fenced; the new master does not have the entry and appends it once',
     'An entry that the next master has is found by its key':
-      'test/processes/elections/fencing.slow.test.ts: returns 503 fenced; the new master has the entry and deduplicates the retry',
+      'e2e/elections/fencing.slow.ts: returns 503 fenced; the new master has the entry and deduplicates the retry',
     'A log is created only when all members have responded':
       'test/processes/elections/elections.test.ts: creates a log only once all members have responded',
     'Without a majority no node accepts appends':
       'test/processes/elections/elections.test.ts: leaves a lone member that returns 503 no-master for appends and still serves reads',
     'Without a majority no node serves a linearizable read':
-      'test/processes/elections/reads.slow.test.ts: returns 503 at a master that cannot reach a majority',
+      'e2e/elections/reads.slow.ts: returns 503 at a master that cannot reach a majority',
     'A deposed master that resumes follows the newer master':
       'test/lib/server/core/node.test.ts: becomes a secondary when it accepts a newer ballot',
     'A leadership transfer loses nothing':
-      'test/processes/elections/handover.slow.test.ts: makes the requested member the master and loses nothing',
+      'e2e/elections/handover.slow.ts: makes the requested member the master and loses nothing',
     'Appends wait until a leadership transfer ends':
-      'test/processes/elections/handover.slow.test.ts: returns 503 if the target hangs; appends wait meanwhile and then succeed',
+      'e2e/elections/handover.slow.ts: returns 503 if the target hangs; appends wait meanwhile and then succeed',
     'Members respond as `openapi.yaml` describes, in every role':
-      'test/openapi/members.slow.test.ts: responds to clients as documented, in every role',
+      'e2e/openapi/members.slow.ts: responds to clients as documented, in every role',
   },
   'docs/internals/recovery.md#how-members-change': {
     'A new disk counts once it has the voter slot of the lost disk; then another disk may be lost':
-      'test/processes/elections/disks.slow.test.ts: catches up and serves reads, but counts for w only once it is readmitted',
+      'e2e/elections/disks.slow.ts: catches up and serves reads, but counts for w only once it is readmitted',
     'An operator can force recovery after the loss of too many disks':
-      'test/processes/elections/disks.slow.test.ts: elects a master from the responding members when two of three disks are lost',
+      'e2e/elections/disks.slow.ts: elects a master from the responding members when two of three disks are lost',
     'The stored member list overrides `MEMBERS`':
-      'test/processes/elections/disks.slow.test.ts: only supplies addresses when it differs from the stored member list',
+      'e2e/elections/disks.slow.ts: only supplies addresses when it differs from the stored member list',
     'A read replica counts toward no quorum':
       'test/lib/server/core/membership-changes.test.ts: receives the log but counts toward neither w nor the quorum',
     'A read replica is promoted once it has all committed entries':

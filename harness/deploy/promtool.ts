@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { ROOT } from '../manual/pages.ts';
 
-/** The only metric of the alerts that no node exports. `test/docs/postgres-read-model.slow.test.ts` checks it. */
+/** The only metric of the alerts that no node exports. `e2e/read-models/manual.slow.ts` checks it. */
 export const APPLICATION_METRIC = 'replicated_log_read_model_lag_seconds';
 
 /** The reason to skip the tests that call `promtool`; false if they can run. */

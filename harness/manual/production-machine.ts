@@ -1,7 +1,7 @@
 /**
  * A machine of docs/operate/production.md: a directory with the page's files, in which the page's
  * commands run. Only addresses, directories and secrets differ, and this class replaces systemd.
- * `test/systemd/` runs the page under a real one.
+ * `e2e/systemd/` runs the page under a real one.
  */
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';

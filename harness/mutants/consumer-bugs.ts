@@ -41,7 +41,7 @@ export const CONSUMER_BUGS: Bugs = {
       replacement: 'this.#timedOut.has(message)',
       breaks: [],
       test: [
-        '../../test/client/consume/turns.slow.test.ts',
+        '../../e2e/jobs/consume/turns.slow.ts',
         'runs every attempt of a failing job soon, while it prefetches the backlogs of other keys',
       ],
     },
@@ -158,7 +158,7 @@ export const CONSUMER_BUGS: Bugs = {
       replacement: 'const before = this.#info; this.#info = info;',
       breaks: [],
       test: [
-        '../../test/client/events/final-failure-crashes.slow.test.ts',
+        '../../e2e/jobs/events/final-failure-crashes.slow.ts',
         'still runs the last attempt alone after it has read the settings again',
       ],
     },

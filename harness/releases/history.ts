@@ -16,7 +16,7 @@ import { newDirectory } from '../support/directory.ts';
 const CACHE = fileURLToPath(new URL('../../node_modules/.cache/releases', import.meta.url));
 
 /**
- * The commit of each release, oldest first; add each new release here. `test/compatibility/` checks
+ * The commit of each release, oldest first; add each new release here. `e2e/compatibility/` checks
  * the current code against each. 0.1.0-a and 0.1.0-b are early builds that also report 0.1.0.
  */
 const COMMITS = {

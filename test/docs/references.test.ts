@@ -167,7 +167,7 @@ describe('README.md', () => {
   it('shows only steps that the self-check has', () => {
     const steps = textOf('README.md').match(/(?<=^ok {2})[^[\n]*/gm) ?? [];
     assert.equal(steps.length, 8);
-    for (const step of steps) assert(textOf('test/acceptance.ts').includes(step), step);
+    for (const step of steps) assert(textOf('e2e/course/acceptance.ts').includes(step), step);
   });
 
   it('has a quick start whose examples the tests run and compare with their output', () => {

@@ -1,4 +1,4 @@
-/** How the client marks and reports results. `../workers/result-scenarios.ts` has the behaviour of all workers. */
+/** How the client marks and reports results. `../../../e2e/jobs/workers/result-scenarios.ts` has the behaviour of all workers. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import type { AppendOptions } from '../../../src/client.ts';

@@ -1,4 +1,4 @@
-/** What a worker reports about its acks and its log. `../workers/report-scenarios.ts` has real masters. */
+/** What a worker reports about its acks and its log. `../../../e2e/jobs/workers/report-scenarios.ts` has real masters. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { PendingSettlements } from '../../../src/lib/sdk/client/consume/pending-settlements.ts';

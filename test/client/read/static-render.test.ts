@@ -1,4 +1,4 @@
-/** Calls in a model of a static render of Next.js. test/neighbours/next.release.test.ts runs the real one. */
+/** Calls in a model of a static render of Next.js. e2e/nextjs/next.release.ts runs the real one. */
 import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { describe, it, type TestContext } from 'node:test';

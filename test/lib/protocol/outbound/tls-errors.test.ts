@@ -1,4 +1,4 @@
-/** The messages for TLS errors. test/processes/http/tls.slow.test.ts provokes the real errors. */
+/** The messages for TLS errors. e2e/http/tls.slow.ts provokes the real errors. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { describeTlsError } from '../../../../src/lib/protocol/outbound/tls-errors.ts';

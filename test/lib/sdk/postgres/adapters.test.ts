@@ -1,4 +1,4 @@
-/** The adapters, with fakes. test/neighbours/orms.release.test.ts runs the real libraries. */
+/** The adapters, with fakes. e2e/outbox/orms.release.ts runs the real libraries. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { ReplicatedLogClient } from '../../../../src/client.ts';

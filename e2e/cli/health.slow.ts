@@ -1,0 +1,165 @@
+/** `replicated-log health` with slow nodes, short outages, and tokens that a node does not require. */
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { serve } from '../../harness/server/replication/serve.ts';
+import { missingHistory, RELEASES_TO_RUN } from '../../harness/releases/history.ts';
+import { CommandRun, runCommand } from '../../harness/support/command.ts';
+import type { HasUrl } from '../../harness/support/http/client.ts';
+import { startMaster, startSecondary } from '../../harness/support/nodes/local.ts';
+import { OldRelease } from '../../harness/support/nodes/old-release.ts';
+import { programOf } from '../../harness/support/runtime.ts';
+import { waitFor } from '../../harness/support/wait.ts';
+
+/** Longer than a round of requests, and shorter than the 5 s of retries. */
+const SLOW_MS = 1500;
+const MASTER = {
+  nodeId: 'a',
+  role: 'master',
+  status: 'ok',
+  epoch: 1,
+  length: 0,
+  quorum: { available: 2, nodes: 3, required: 2 },
+  secondaries: [],
+};
+const CANDIDATE = { nodeId: 'a', role: 'secondary', status: 'ok', epoch: 1, length: 0 };
+const MEMBER_LIST = { epoch: 1, version: 0, members: [{ id: 'a' }], readers: [] };
+
+/** A fake node that sends these states in turn, and then repeats the last. Null resets the connection. */
+async function serveStates(t: TestContext, states: readonly (object | null)[], delayMs = 0) {
+  const node = { url: '', requests: 0 };
+  node.url = await serve(t, (req, res) => {
+    if (req.url === '/members') return void res.end(JSON.stringify(MEMBER_LIST));
+    const state = states[Math.min(node.requests, states.length - 1)];
+    node.requests += 1;
+    if (state === null) req.socket.destroy();
+    else setTimeout(() => res.end(JSON.stringify(state)), delayMs);
+  });
+  return node;
+}
+
+const serveHung = async (t: TestContext) => ({ url: await serve(t, () => {}) });
+
+describe('health', { concurrency: 2 }, () => {
+  it('exits with 0 if the only node needs more than 1 s', async (t) => {
+    const node = await serveStates(t, [MASTER], SLOW_MS);
+    assert.match(await runCommand(t, [node], ['health']).succeeded(), /^ok: /m);
+  });
+
+  it('warns of an injected partition', async (t) => {
+    const partitionedUntil = '2030-01-01T00:00:00.000Z';
+    const node = await serveStates(t, [{ ...MASTER, partitionedUntil }]);
+    const output = await runCommand(t, [node], ['health']).succeeded();
+    assert.match(output, /^warning: a is partitioned .* until 2030-01-01T00:00:00.000Z$/m);
+  });
+
+  for (const [gap, state] of Object.entries({
+    'an election': CANDIDATE,
+    'a restart': null,
+    'a recovery': { ...MASTER, status: 'recovering' },
+    'a lost quorum': { ...MASTER, status: 'read-only' },
+  })) {
+    it(`exits with 0 after ${gap} that ends within 5 s`, async (t) => {
+      const node = await serveStates(t, [state, state, MASTER]);
+      assert.match(await runCommand(t, [node], ['health']).succeeded(), /^ok: /m);
+    });
+  }
+
+  it('finds the new master while the old one hangs', async (t) => {
+    const nodes = [await serveHung(t), await serveStates(t, [CANDIDATE, CANDIDATE, MASTER])];
+    assert.match(await runCommand(t, nodes, ['health']).succeeded(), /no answer.*^ok: /ms);
+  });
+
+  it('exits with 69 if the master hangs, although a member still follows it at first', async (t) => {
+    const follower = { ...CANDIDATE, master: { id: 'b', url: '', epoch: 1 } };
+    const nodes = [await serveHung(t), await serveStates(t, [follower, CANDIDATE])];
+    assert.equal((await runCommand(t, nodes, ['health']).ended).code, 69);
+  });
+
+  it('does not retry if appends are possible, although other nodes are down', async (t) => {
+    const master = await serveStates(t, [MASTER]);
+    const nodes = [master, await serveStates(t, [null]), await serveHung(t)];
+    await runCommand(t, nodes, ['health']).succeeded();
+    assert.equal(master.requests, 1);
+  });
+
+  it('exits with 69 without a retry if the disk of the master is full', async (t) => {
+    const master = await serveStates(t, [{ ...MASTER, diskFull: true }]);
+    const { code } = await runCommand(t, [master], ['health']).ended;
+    assert.deepEqual([code, master.requests], [69, 1]);
+  });
+
+  it('exits with 69 after 5 s of an outage, and prints only the last state', async (t) => {
+    const node = await serveStates(t, [CANDIDATE, { ...CANDIDATE, reason: 'b is missing' }]);
+    const beginMs = performance.now();
+    const { code, output } = await runCommand(t, [node], ['health', '--json']).ended;
+    assert(performance.now() - beginMs >= 5000);
+    assert.equal(code, 69);
+    assert.match(JSON.parse(output).summary, /b is missing$/);
+  });
+
+  it('shows a short outage with --watch, but not a slow response', async (t) => {
+    const node = await serveStates(t, [MASTER, CANDIDATE, MASTER], SLOW_MS);
+    const watch = runCommand(t, [node], ['health', '--watch']);
+    await waitFor('the outage', () => /^ok: .*^no-master: /ms.test(watch.output));
+    assert.doesNotMatch(watch.output, /no answer/);
+  });
+});
+
+describe('health with a token', () => {
+  const API_TOKEN = 'the-token-of-clients';
+  const CLUSTER_TOKEN = 'the-token-of-members';
+
+  /** Asserts exit code 0, and returns the first clause of each warning. */
+  async function readWarnings(t: TestContext, nodes: HasUrl[], tokens: NodeJS.ProcessEnv) {
+    const { command, env } = programOf('cli');
+    const line = [...command, 'health', '--json', '--nodes', nodes.map(({ url }) => url).join()];
+    const output = await new CommandRun(t, line, { ...env, ...tokens }).succeeded();
+    return JSON.parse(output).warnings.map((warning: string) => warning.split(', so ')[0]);
+  }
+
+  /** The command skips a node that responds late, as on a busy machine. */
+  async function waitForWarnings(t: TestContext, nodes: HasUrl[], tokens: NodeJS.ProcessEnv) {
+    for (let attempt = 1; ; attempt += 1) {
+      const warnings = await readWarnings(t, nodes, tokens);
+      if (warnings.length > 0 || attempt === 5) return warnings;
+    }
+  }
+
+  for (const [variable, missing] of Object.entries({
+    API_TOKEN: 'API_TOKEN',
+    APPEND_TOKEN: 'API_TOKEN',
+    READ_TOKEN: 'API_TOKEN',
+    CLUSTER_TOKEN: 'CLUSTER_TOKEN',
+  })) {
+    it(`warns with ${variable} about only the node without ${missing}`, async (t) => {
+      const master = await startMaster(t, [], { API_TOKEN, CLUSTER_TOKEN });
+      const open = await startSecondary(t);
+      assert.deepEqual(await waitForWarnings(t, [master, open], { [variable]: API_TOKEN }), [
+        `${missing} is not required by ${open.url}`,
+      ]);
+    });
+  }
+
+  it('does not warn if the variables are empty', async (t) => {
+    const master = await startMaster(t, []);
+    assert.deepEqual(await readWarnings(t, [master], { API_TOKEN: '', CLUSTER_TOKEN: '' }), []);
+  });
+
+  for (const release of RELEASES_TO_RUN) {
+    it(`warns about only the open node of ${release}`, { skip: missingHistory }, async (t) => {
+      const { starters } = await OldRelease.of(t, release);
+      const open = await starters.startMaster(t, []);
+      const closed = await starters.startMaster(t, [], { API_TOKEN, CLUSTER_TOKEN });
+      const warnings = await waitForWarnings(t, [open, closed], { API_TOKEN, CLUSTER_TOKEN });
+      assert.equal(warnings[0], `API_TOKEN is not required by ${open.url}`);
+      assert(!warnings.some((warning: string) => warning.endsWith(closed.url)), warnings.join());
+    });
+  }
+});
+
+describe('members', () => {
+  it('shows the role and status of a master that needs more than 1 s', async (t) => {
+    const node = await serveStates(t, [MASTER], SLOW_MS);
+    assert.match(await runCommand(t, [node], ['members']).succeeded(), /^a +master +ok /m);
+  });
+});

@@ -1,0 +1,19 @@
+/** Repeats the tests of reads, decisions and schedules with a lagging secondary first in `nodes`. */
+import { isInDepth } from '../../harness/support/depth.ts';
+import { useLaggingSecondary } from '../../harness/sdk/client/layouts.ts';
+
+useLaggingSecondary();
+
+await import('../../test/client/conditional-and-ranges.test.ts');
+await import('./read/before.slow.ts');
+await import('../../test/client/read/tail-batches.test.ts');
+await import('../../test/client/read/time-strings.test.ts');
+await import('../../test/client/read/until.test.ts');
+await import('../../test/client/events/calls.test.ts');
+await import('../jobs/events/schedule.slow.ts');
+await import('../tags/client.slow.ts');
+if (isInDepth) {
+  await import('../../test/client/events/schedule-since.test.ts');
+  await import('../jobs/events/schedule-faults.slow.ts');
+  await import('../../test/client/events/schedule-mistakes.test.ts');
+}

@@ -1,0 +1,86 @@
+/** Replays and new filters on real members: forwarding, crashes and older versions. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { missingHistory } from '../../harness/releases/history.ts';
+import { assertStatus, mustAppend } from '../../harness/support/http/client.ts';
+import { ConsumerAt, idsOf, LONG_POLL, seqsOf } from '../../harness/support/http/consumers.ts';
+import { PROCESSES } from '../../harness/support/nodes/node-process.ts';
+import { OldRelease } from '../../harness/support/nodes/old-release.ts';
+import { type Member, processes } from '../../harness/support/nodes/processes.ts';
+
+/** The last release without replays. */
+const WITHOUT_REPLAY = '0.4.0';
+const TWO = {
+  messages: ['m1', 'm2'],
+  tags: [
+    ['job', 'k:a'],
+    ['job', 'k:b'],
+  ],
+  w: 'majority',
+};
+
+it('a forwarded replay and filter survive a crash of all members, and a downgrade', async (t) => {
+  const [members, master, other] = await processes.startElected(t);
+  const restartAll = async () => {
+    await Promise.all(members.nodes.map((member) => member.kill()));
+    await Promise.all(members.nodes.map((member) => member.start()));
+    await members.master();
+  };
+  await mustAppend(master, TWO);
+  const mailer = await new ConsumerAt(other).create({ orderBy: 'k:' });
+  const [first, second] = await mailer.take({ max: 2 });
+  await mailer.take({
+    ack: [first?.id],
+    nack: [{ id: second?.id, error: 'busy', retryMs: 3_600_000 }],
+  });
+  const replay = () =>
+    assertStatus('200 ok', mailer.replay({ from: 1, key: 'k:a' }, { 'idempotency-key': '"once"' }));
+  await replay();
+  await assertStatus('200 ok', mailer.setFilter({ tags: ['job'] }));
+  await restartAll();
+
+  await mailer.take({ ack: [first?.id], max: 0 });
+  const again = await mailer.take({ max: 9 }, LONG_POLL);
+  assert.deepEqual([seqsOf(again), again[0]?.idempotencyKey], [[1], first?.idempotencyKey]);
+  assert.equal((await replay()).inFlight, 1);
+  assert.equal((await mailer.get('/pending?state=retrying')).body.messages[0].error, 'busy');
+  if (missingHistory) return;
+
+  const release = await OldRelease.of(t, WITHOUT_REPLAY);
+  for (const member of members.nodes) member.runtime = release;
+  await restartAll();
+  await mailer.take({ ack: idsOf(again) });
+  await mailer.until({ tags: ['job'], backlog: 1, delayed: 1, inFlight: 0 });
+});
+
+it('an older member makes the new requests fail with 409', { skip: missingHistory }, async (t) => {
+  const members = await processes.startMembers(
+    t,
+    3,
+    {},
+    { runtime: await OldRelease.of(t, WITHOUT_REPLAY) },
+  );
+  const [upgraded, old] = members.others(await members.master()) as [Member, Member];
+  upgraded.runtime = PROCESSES;
+  await upgraded.restart();
+  await members.waitUntilHealthy();
+  const mailer = await new ConsumerAt(upgraded).create();
+  const needAllMembers = [
+    () => mailer.replay({ from: 1 }),
+    () => mailer.setFilter({ tags: ['job'] }),
+  ];
+  const needMaster = [
+    () => mailer.get('/pending'),
+    () => mailer.get('/dead?tags=job'),
+    () => mailer.get('/replay-preview?from=1'),
+    () => mailer.retry({ delayed: true }),
+  ];
+  for (const master of [old, upgraded]) {
+    if (master !== (await members.master())) await members.changeMaster(master);
+    await members.waitUntilHealthy();
+    for (const send of needAllMembers)
+      assert.equal((await assertStatus('409 old-member', send())).feature, 'replay');
+    for (const send of needMaster)
+      await assertStatus(master === old ? '409 old-member' : '200 ok', send());
+  }
+});

@@ -1,0 +1,150 @@
+/**
+ * The self-check, on a fresh cluster: start M + S1; (Msg1, w=1) ok; (Msg2, w=2) ok; (Msg3, w=3)
+ * waits; (Msg4, w=1) ok; start S2; S2 shows all four, in order.
+ *
+ *   WHERE=docker|local  where the cluster runs; default: Docker if an engine is available
+ *   RUNTIME="bun"       the runtime for local nodes; default: node with tsx
+ */
+
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { ReplicatedLogClient } from '../../src/client.ts';
+import { compose } from '../../harness/chaos/clusters/engine.ts';
+import { dockerIfAvailable } from '../../harness/failover/check.ts';
+import { PROCESSES } from '../../harness/support/nodes/node-process.ts';
+import { TestCluster } from '../../harness/support/nodes/checked-cluster.ts';
+import { choiceIn } from '../../harness/support/settings.ts';
+import { waitFor } from '../../harness/support/wait.ts';
+
+type Name = 'master' | 's1' | 's2';
+
+interface Cluster {
+  readonly kind: string;
+  /** Resolves with the node's address. */
+  start(name: Name): Promise<string>;
+  cleanUp(): unknown;
+}
+
+/** Runs the nodes as local processes. */
+async function localCluster(): Promise<Cluster> {
+  const environment = { CLUSTER_TOKEN: 'acceptance-token' };
+  const cluster = new TestCluster(null, { runtime: PROCESSES, environment });
+  await cluster.addAll(['master', 's1', 's2']);
+  return {
+    kind: `local processes, run by ${process.env.RUNTIME ?? `node ${process.version}`}`,
+    start: async (name) => (await cluster.start(name)).url,
+    cleanUp: () => cluster.close(),
+  };
+}
+
+/** Runs the nodes as containers in a separate Compose project, on ports that Docker picks. */
+function dockerCluster(): Cluster {
+  const project = `replicated-log-acceptance-${process.pid}`;
+  const CLUSTER_TOKEN = randomBytes(16).toString('hex');
+  const env = { ...process.env, CLUSTER_TOKEN, MASTER_PORT: '0', S1_PORT: '0', S2_PORT: '0' };
+  // Without a name, the master's image belongs to this project. The tag `replicated-log` is the user's.
+  const directory = mkdtempSync(join(tmpdir(), 'acceptance-'));
+  const file = join(directory, 'docker-compose.yml');
+  writeFileSync(file, readFileSync('docker-compose.yml', 'utf8').replace(/^ *image: .*\n/gm, ''));
+  const options = ['-p', project, '-f', file, '--project-directory', '.'];
+  const run = (...args: string[]) =>
+    execFileSync(...compose(...options, ...args), { env, encoding: 'utf8', stdio: 'pipe' });
+  return {
+    kind: 'Docker containers',
+    async start(name) {
+      run('up', '-d', '--build', '--no-deps', name);
+      const port = { master: '8080', s1: '8081', s2: '8082' }[name];
+      return `http://${run('port', name, port).trim()}`;
+    },
+    cleanUp() {
+      run('down', '--volumes', '--remove-orphans', '--rmi', 'local', '--timeout', '5');
+      rmSync(directory, { recursive: true });
+    },
+  };
+}
+
+function step(text: string): void {
+  console.log(`ok  ${text}`);
+}
+
+/**
+ * Deadline for the whole check in ms, including image builds. Without it an append would be retried
+ * forever.
+ */
+const CHECK_MS_MAX = 600_000;
+const deadline = new AbortController();
+
+/** Starts a node and, once it is serving, resolves with a client for that node only. */
+async function start(cluster: Cluster, name: Name): Promise<ReplicatedLogClient> {
+  const nodes = [await cluster.start(name)];
+  const client = new ReplicatedLogClient({ nodes, signal: deadline.signal });
+  await waitFor(`${name} to serve`, () => client.health().catch(() => null));
+  return client;
+}
+
+async function selfCheck(cluster: Cluster): Promise<void> {
+  const s1 = await start(cluster, 's1');
+  const master = await start(cluster, 'master');
+  await waitFor('the master to be writable', async () =>
+    ['ok', 'degraded'].includes((await master.health()).status),
+  );
+  step('M + S1 started');
+
+  const first = await master.append('Msg1', { w: 1 });
+  assert.equal(first.status, 'acknowledged');
+  step('(Msg1, w=1) ok');
+
+  const second = await master.append('Msg2', { w: 2 });
+  assert.equal(second.status, 'acknowledged');
+  assert.deepEqual(second.acked, ['master', 's1']);
+  step('(Msg2, w=2) ok');
+
+  let isThirdSettled = false;
+  const third = master.append('Msg3', { w: 3 }).finally(() => {
+    isThirdSettled = true;
+  });
+  third.catch(() => {}); // A failure is reported where it is awaited.
+  await waitFor('(Msg3, w=3) to wait', async () => {
+    const health = await master.health();
+    return health.role === 'master' && health.waiting === 1;
+  });
+  step('(Msg3, w=3) waits');
+
+  const fourth = await master.append('Msg4', { w: 1 });
+  assert.equal(fourth.status, 'acknowledged');
+  assert.equal(isThirdSettled, false, 'Msg3 returned although S2 is down');
+  step('(Msg4, w=1) ok, and Msg3 still waits');
+
+  const s2 = await start(cluster, 's2');
+  assert.equal((await third).status, 'acknowledged');
+  step('S2 started, and (Msg3, w=3) ok');
+
+  const all = ['Msg1', 'Msg2', 'Msg3', 'Msg4'];
+  assert.deepEqual((await s2.read({ minSeq: all.length, waitMs: 20_000 })).messages, all);
+  step(`S2 shows [${all.join(', ')}]`);
+  assert.deepEqual((await s1.read()).messages, all);
+  assert.deepEqual((await master.read()).messages, all);
+  step('so do S1 and M');
+}
+
+const where = choiceIn('WHERE', ['docker', 'local'], dockerIfAvailable());
+const cluster = where === 'docker' ? dockerCluster() : await localCluster();
+console.log(`The self-check, on ${cluster.kind}`);
+const timer = setTimeout(() => {
+  deadline.abort(new Error(`timed out after ${CHECK_MS_MAX} ms`));
+}, CHECK_MS_MAX);
+try {
+  await selfCheck(cluster);
+  console.log('passed');
+} catch (error) {
+  const { message, stderr } = error as Error & { stderr?: string };
+  console.error(`not ok  ${message}${stderr ?? ''}`);
+  process.exitCode = 1;
+} finally {
+  clearTimeout(timer);
+  await cluster.cleanUp();
+}

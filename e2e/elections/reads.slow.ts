@@ -1,0 +1,73 @@
+/**
+ * Linearizable reads on every member, including while the master hangs or cannot confirm its
+ * leadership.
+ */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { append, assertStatus, mustAppend, request } from '../../harness/support/http/client.ts';
+import { type Member, startElected } from '../../harness/support/nodes/local.ts';
+import { processes } from '../../harness/support/nodes/processes.ts';
+
+function read({ url }: Member, headers: Record<string, string> = {}) {
+  return request(`${url}/messages?readConcern=linearizable`, { headers });
+}
+
+describe('a linearizable read', () => {
+  it('returns every earlier acknowledged append, on every member', async (t) => {
+    const [members] = await startElected(t);
+    let master = await members.waitUntilHealthy();
+    const written: string[] = [];
+    for (let round = 0; round < 3; round += 1) {
+      for (let at = 0; at < 10; at += 1) {
+        written.push(`${round}.${at}`);
+        assert.equal((await append(master, { message: written.at(-1) })).status, 201);
+        const reads = await Promise.all(members.nodes.map((member) => read(member)));
+        for (const { status, body } of reads) assert.deepEqual([status, body], [200, written]);
+      }
+      await members.handOver(master);
+      master = await members.master();
+    }
+    for (const member of members.nodes) {
+      const { headers } = await read(member, { prefer: 'wait=3' });
+      assert.equal(headers.get('preference-applied'), 'wait=3');
+    }
+  });
+
+  it('returns 503 after its wait while the master hangs, and succeeds under the next master', async (t) => {
+    const [members, master] = await processes.startElected(t);
+    await mustAppend(master, { message: 'one', w: 3 });
+    master.pause();
+    const beganAt = performance.now();
+    const responses = await Promise.all(
+      members.others(master).map((member) => read(member, { prefer: 'wait=1' })),
+    );
+    const tookMs = performance.now() - beganAt;
+    for (const response of responses) await assertStatus('503 not-linearizable', response);
+    assert(tookMs > 900, `it waited only ${tookMs} ms`);
+    const next = await members.master();
+    for (const member of members.others(master)) {
+      assert.deepEqual((await read(member)).body, ['one'], member.id);
+    }
+    await mustAppend(next, { message: 'two' });
+    master.resume();
+    // The old master must not serve stale state as current, not even right after it resumes.
+    const woken = await read(master, { prefer: 'wait=5' });
+    if (woken.status === 200) assert.deepEqual(woken.body, ['one', 'two']);
+    else assert.deepEqual([woken.status, woken.body.type], [503, '/problems/not-linearizable']);
+  });
+
+  it('returns 503 at a master that cannot reach a majority', async (t) => {
+    const [members, master] = await processes.startElected(t);
+    await mustAppend(master, { message: 'one', w: 3 });
+    for (const other of members.others(master)) other.pause();
+    await assertStatus('503 not-linearizable', read(master, { prefer: 'wait=1' }));
+    assert.deepEqual(
+      (await request(`${master.url}/messages`)).body,
+      ['one'],
+      'a local read still works',
+    );
+    for (const other of members.others(master)) other.resume();
+    await members.waitUntilHealthy();
+    assert.deepEqual((await read(master)).body, ['one']);
+  });
+});

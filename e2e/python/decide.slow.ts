@@ -1,0 +1,215 @@
+/** Python's decisions and linearizable reads, with stale nodes, conflicts and trims. */
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { type HasUrl, mustAppend, setFaults } from '../../harness/support/http/client.ts';
+import { startProxy } from '../../harness/support/http/http-proxy.ts';
+import { startRecovered } from '../../harness/support/nodes/local.ts';
+import { NEVER_MS } from '../../harness/support/time.ts';
+import { interceptConfirmations, listReadStarts } from '../../harness/sdk/client/decide/support.ts';
+import { MASTER_KINDS, startWithLag } from '../../harness/sdk/client/layouts.ts';
+import { clientOf, fakeNode, rejectWith } from '../../harness/sdk/client/support.ts';
+import { python, skip } from '../../harness/python/support.ts';
+
+const PRELUDE = `
+import warnings
+from urllib.request import ProxyHandler, Request, build_opener
+warnings.simplefilter("always")
+warnings.showwarning = lambda text, *_: str(text).startswith("decide") and print(*str(text).split()[1:6])
+log, tags = Log(*nodes), ["x"]
+def show(entries): print("saw", *(entry["message"] for entry in entries))
+def trim(seq): build_opener(ProxyHandler({})).open(Request(f"{nodes[0]}/messages?before={seq}", method="DELETE"))
+`;
+const UNCONFIRMED = 'could not confirm that its';
+const TRIMMED = 'may get an incomplete history:';
+
+/** The output's lines, including the first words of each warning of `decide`. */
+async function run(t: TestContext, nodes: readonly HasUrl[], program: string) {
+  return (await python(t, nodes, PRELUDE + program).succeeded()).trim().split('\n');
+}
+
+/** Three nodes, the first of which lacks the message `a`. */
+async function startStale(t: TestContext, kind: (typeof MASTER_KINDS)[number] = 'fixed') {
+  const cluster = await startWithLag(t, kind, NEVER_MS);
+  await mustAppend(cluster.master, { message: 'a', tags: ['x'] });
+  return cluster;
+}
+
+describe("Python's decide", { skip, concurrency: 3 }, () => {
+  for (const kind of MASTER_KINDS) {
+    it(`decides again after an exception on a stale history, with the ${kind} master`, async (t) => {
+      const program =
+        'print(log.decide(tags, lambda entries: {"message": entries[0]["message"]})["seq"])';
+      assert.deepEqual(await run(t, (await startStale(t, kind)).nodes, program), ['2']);
+    });
+  }
+
+  for (const [concern, expected] of [
+    ['None', ['saw', 'saw a']],
+    ['"majority"', ['saw']],
+    ['"linearizable"', ['saw a']],
+  ]) {
+    it(`has the histories '${expected}' at a stale node with readConcern=${concern}`, async (t) => {
+      const program = `log.decide(tags, show, readConcern=${concern})`;
+      assert.deepEqual(await run(t, (await startStale(t)).nodes, program), expected);
+    });
+  }
+
+  it('confirms a None also with a WAIT_S of 0', async (t) => {
+    const program = 'sys.modules["log"].WAIT_S = 0\nlog.decide(tags, show)';
+    assert.deepEqual(await run(t, (await startStale(t, 'elected')).nodes, program), [
+      'saw',
+      'saw a',
+    ]);
+  });
+
+  it("sees the client's own append in its first run", async (t) => {
+    const { nodes } = await startWithLag(t, 'elected', NEVER_MS);
+    const program = 'log.append("a", tags=tags)\nlog.decide(tags, show)';
+    assert.deepEqual(await run(t, nodes, program), ['saw a']);
+  });
+
+  it('leaves a lagging member that forwards its conflicts', async (t) => {
+    const program = 'print(log.decide(tags, lambda _: {"message": "m"}, timeout=20)["seq"])';
+    assert.deepEqual(await run(t, (await startStale(t, 'elected')).nodes, program), ['2']);
+  });
+
+  it('returns None with one warning if no node confirms it, also within a timeout', async (t) => {
+    const master = await startRecovered(t, []);
+    const proxy = await interceptConfirmations(t, master, rejectWith(503, 'not-linearizable'));
+    const program = 'for timeout in None, 1: print(log.decide(tags, show, timeout=timeout))';
+    assert.deepEqual(await run(t, [proxy], program), ['saw', UNCONFIRMED, 'None', 'saw', 'None']);
+  });
+
+  for (const outcome of ['None', '1 / 0']) {
+    it(`raises TimeoutError with raise_on_timeout if no node confirms ${outcome} in time`, async (t) => {
+      const master = await startRecovered(t, []);
+      const proxy = await interceptConfirmations(t, master, rejectWith(503, 'not-linearizable'));
+      const program = `
+while True:
+    try: print(Log(*nodes, raise_on_timeout=True).decide(tags, lambda _: ${outcome}, timeout=1))
+    except TimeoutError as error:
+        if "could not confirm" not in str(error): continue  # A busy machine has delayed the first read.
+        print("raised")
+    break`;
+      assert.deepEqual(await run(t, [proxy], program), ['raised']);
+    });
+  }
+
+  it("raises the decider's exception if it has only a fixed master's secondary", async (t) => {
+    const program =
+      'try: log.decide(tags, lambda entries: entries[0])\nexcept IndexError: print("raised")';
+    assert.deepEqual(await run(t, [(await startStale(t)).lagging], program), [
+      UNCONFIRMED,
+      'raised',
+    ]);
+  });
+
+  for (const [before, second, starts] of [
+    [1, 'saw a b c d', [0, 3]],
+    [2, 'saw b c d', [0, 3]],
+    [4, 'saw d', [0, 3, 0]],
+  ]) {
+    it(`adds the new matches to unchanged entries after a conflict, in a log from seq ${before}`, async (t) => {
+      const proxy = await startProxy(t, await startRecovered(t, []));
+      const program = `
+log.append(["a", "b"], tags=tags)
+def decider(entries):
+    show(entries)
+    for entry in entries: entry["message"] = entry["tags"].pop()
+    if entries.pop()["seq"] == 2:
+        log.append(["c", "d"], tags=tags)
+        trim(${before})
+    return {"message": "m"}
+log.decide(tags, decider, allowTrimmed=True)`;
+      assert.deepEqual(await run(t, [proxy], program), ['saw a b', second]);
+      assert.deepEqual(listReadStarts(proxy), starts);
+    });
+  }
+
+  it('repeats no entry after a read at a node that is behind the previous one', async (t) => {
+    const { master, lagging } = await startWithLag(t, 'fixed', 0);
+    await mustAppend(master, { message: 'a', tags: ['x'] });
+    await clientOf([lagging]).read({ minSeq: 1, readConcern: 'majority' });
+    await setFaults(lagging, { delayMs: NEVER_MS });
+    await mustAppend(master, { message: 'b', tags: ['x'] });
+    const proxy = await startProxy(
+      t,
+      (path) => (/from=3/.test(path) ? lagging : master).url + path,
+    );
+    const program = `
+rivals = ["c"]
+def decider(entries):
+    show(entries)
+    if rivals: Log(*nodes).append(rivals.pop(), tags=tags)
+    return {"message": "m"}
+log.decide(tags, decider)`;
+    assert.equal((await run(t, [proxy], program)).at(-1), 'saw a b c');
+  });
+
+  it('warns once, at its tenth conflict', async (t) => {
+    const program = `
+import random
+random.uniform = lambda *_: 0
+def decider(entries):
+    if len(entries) < 12: log.append("rival", tags=tags)
+    return {"message": "m"}
+log.decide(tags, decider)`;
+    assert.deepEqual(await run(t, [await startRecovered(t, [])], program), [
+      'keeps retrying after 10 conflicts,',
+    ]);
+  });
+
+  it('raises the ConflictError after its timeout', async (t) => {
+    const program = `
+from log import ConflictError
+try: log.decide(tags, lambda _: log.append("rival", tags=tags) and {"message": "m"}, timeout=0.5)
+except ConflictError as error: print(error.reason)`;
+    assert.equal((await run(t, [await startRecovered(t, [])], program)).at(-1), 'match');
+  });
+
+  it('warns once for each client on a trimmed log', async (t) => {
+    const master = await startRecovered(t, []);
+    await clientOf([master]).append(['a', 'b'], { tags: ['x'] });
+    const program = 'trim(2)\nfor client in log, log, Log(*nodes): client.decide(tags, show)';
+    assert.deepEqual(await run(t, [master], program), [
+      TRIMMED,
+      'saw b',
+      'saw b',
+      TRIMMED,
+      'saw b',
+    ]);
+  });
+
+  it('raises ValueError for readConcern="local", and for a space in any filter', async (t) => {
+    const program = `
+for call in (
+    lambda: log.decide(tags, show, readConcern="local"),
+    lambda: log.decide(["a b"], show),
+    lambda: log.read(tags=[["a"], ["a b"]]),
+    lambda: log.pending_messages("jobs", tags=["a b"]),
+):
+    try: call()
+    except ValueError: print("invalid")`;
+    assert.deepEqual(
+      await run(t, [await startRecovered(t, [])], program),
+      Array(4).fill('invalid'),
+    );
+  });
+});
+
+describe("Python's linearizable read", { skip }, () => {
+  it("moves on from a fixed master's secondary, as does a tail", async (t) => {
+    const program = `
+query = "readConcern=linearizable"
+print(*log.read(query), next(Log(*nodes).follow(query=query))["message"])`;
+    assert.deepEqual(await run(t, (await startStale(t)).nodes, program), ['a a']);
+  });
+
+  it('raises the 400 for an invalid query although another node is unavailable', async (t) => {
+    const nodes = [await startRecovered(t, []), await fakeNode(t, rejectWith(503, 'no-master'))];
+    const program = `
+try: log.read("readConcern=linearizable&limti=1", timeout=20)
+except OSError as error: print(error.code)`;
+    assert.deepEqual(await run(t, nodes, program), ['400']);
+  });
+});

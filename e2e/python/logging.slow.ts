@@ -1,0 +1,95 @@
+/** What the Python client writes to the logger `replicated_log`. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { startRecovered } from '../../harness/support/nodes/local.ts';
+import { fakeNode } from '../../harness/sdk/client/support.ts';
+import { python, skip } from '../../harness/python/support.ts';
+
+/** Collects the records in `records`. */
+const PRELUDE = `
+import logging, time, traceback, warnings
+import log as module
+log, stop, records = Log(*nodes), threading.Event(), []
+collector = logging.Handler()
+collector.emit = records.append
+logging.getLogger("replicated_log").addHandler(collector)
+`;
+
+describe('the logger of the Python client', { skip, concurrency: 2 }, () => {
+  for (const [error, calls, expected] of [
+    ['KeyError()', 2, 'WARNING jobs 1 1 handle\nERROR jobs 1 2 handle\n'],
+    ['module.PermanentError()', 1, 'ERROR jobs 1 1 handle\n'],
+    ['module.Snooze(1)', 1, ''],
+  ] as const) {
+    it(`gets the failed attempts of a handler that raises ${error}`, async (t) => {
+      const program = `${PRELUDE}
+def handle(entry):
+    if entry["attempt"] == ${calls}: stop.set()
+    raise ${error}
+log.append("job")
+log.consume("jobs", handle, stop=stop, maxAttempts=2, retryMs=10)
+for one in records:
+    if one.exc_info: print(one.levelname, one.consumer, one.seq, one.attempt, traceback.extract_tb(one.exc_info[2])[-1].name)`;
+      assert.equal(await python(t, [await startRecovered(t, [])], program).succeeded(), expected);
+    });
+  }
+
+  it('gets one record for an outage that four threads meet', async (t) => {
+    const program = `${PRELUDE}
+module.WARNING_INTERVAL_S = 600
+with warnings.catch_warnings(record=True) as caught:
+    warnings.simplefilter("always", RuntimeWarning)
+    for _ in range(4): threading.Thread(target=log.consume, args=("jobs", print), daemon=True).start()
+    while len(caught) < 4: time.sleep(0.05)
+print([(one.levelname, one.getMessage().split(",")[0]) for one in records])`;
+    const run = python(t, [await fakeNode(t, (res) => void res.destroy())], program);
+    assert.equal(await run.succeeded(), "[('WARNING', 'no response for 3 s')]\n");
+  });
+
+  it('prints nothing besides the warning if logging is not configured', async (t) => {
+    const program = `
+log, stop = Log(*nodes), threading.Event()
+log.append("job")
+log.consume("jobs", lambda _: stop.set() or 1 / 0, stop=stop)`;
+    const run = python(t, [await startRecovered(t, [])], program);
+    await run.succeeded();
+    assert.equal(run.errors.match(/message 1 failed/g)?.length, 1);
+  });
+
+  /** Fails a job under the manual's filter for warnings. */
+  const FAIL_ONE = `
+import logging.config, warnings
+logging.config.dictConfig({"version": 1})
+logging.basicConfig()
+warnings.filterwarnings("ignore", "consumer ", RuntimeWarning)
+log, stop = Log(*nodes), threading.Event()
+log.append("job")
+log.consume("jobs", lambda _: stop.set() or 1 / 0, stop=stop)`;
+
+  it('is not disabled by a dictConfig after the import', async (t) => {
+    const run = python(t, [await startRecovered(t, [])], FAIL_ONE);
+    await run.succeeded();
+    assert.match(run.errors, /^WARNING:replicated_log:consumer jobs: attempt 1 of message 1/);
+  });
+
+  it('is replaced by a warning that passes that filter, if it is disabled', async (t) => {
+    const program = `import logging\nlogging.getLogger("replicated_log")${FAIL_ONE}`;
+    const run = python(t, [await startRecovered(t, [])], program);
+    await run.succeeded();
+    assert.match(run.errors, /RuntimeWarning: the logger .* is disabled.*ZeroDivisionError/);
+  });
+
+  it('keeps no memory for 100,000 failures', async (t) => {
+    // Deliveries from a node would take a minute.
+    const program = `
+import gc, warnings, log as module
+warnings.showwarning = lambda *_: None
+worker = module._Worker(module._Consumer(Log(1), "jobs", threading.Event()), None)
+before = sys.getallocatedblocks()
+for seq in range(100000): worker._settle_raised({"id": "id", "seq": seq, "attempt": 1}, KeyError(seq))
+gc.collect()
+print(sys.getallocatedblocks() - before)`;
+    const blocks = Number(await python(t, [], program).succeeded());
+    assert(blocks < 10_000, `${blocks} more blocks are allocated`);
+  });
+});

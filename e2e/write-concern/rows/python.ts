@@ -1,0 +1,105 @@
+/** The Python client. A call that returns reports success, unless it warns that a failover can still lose the message. */
+import { fileURLToPath } from 'node:url';
+import { EXAMPLES, PYTHON, python, skip } from '../../../harness/python/support.ts';
+import { CommandRun } from '../../../harness/support/command.ts';
+import { NEVER_MS } from '../../../harness/support/time.ts';
+import {
+  type Cell,
+  keepWaiting,
+  limitBy,
+  POSITIVE_TIMES_MS,
+  type Report,
+  type Row,
+} from '../table.ts';
+import { forwardSignals, runJob, SIGNAL_COLUMNS, type Worker } from './support.ts';
+
+const PACKAGES = fileURLToPath(new URL('../../../python', import.meta.url));
+
+/** Python ignores SIGINT if its parent does, and without a handler SIGTERM would run none of the client's code. */
+const PRELUDE = `
+name, text, limit_ms = json.loads(os.environ["CELL"])
+timeout = None if limit_ms is None else limit_ms / 1000
+signal.signal(signal.SIGINT, signal.default_int_handler)
+signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
+`;
+
+/** SIGTERM sets `stop`. The result waits for the end of stdin, so that the partition begins after the delivery. */
+const WORKER = `
+class DelayedLog(Log):
+    def append(self, message, key=None, **terms):
+        print("ready")
+        sys.stdin.read()
+        return super().append(message, key, **terms)
+
+stop = threading.Event()
+signal.signal(signal.SIGTERM, lambda *_: stop.set())
+DelayedLog(*nodes).consume(
+    name, lambda _: {"message": text}, tags=[name], stop=stop, handlerTimeoutMs=limit_ms, ackTimeoutMs=${NEVER_MS}
+)`;
+
+/** The rows besides those of `buildCallRows`. */
+export const PYTHON_ROWS: readonly Row[] = [
+  {
+    name: 'result of Python consume',
+    columns: [...SIGNAL_COLUMNS, ...keepWaiting(limitBy('handlerTimeoutMs', POSITIVE_TIMES_MS))],
+    skip,
+    run: (cell) => runJob(cell, () => startWorker(cell)),
+  },
+  buildCallRow(
+    'append with raise_on_timeout',
+    'Log(*nodes, raise_on_timeout=True).append(text, w="majority", timeout=timeout)',
+    EXAMPLES,
+  ),
+  {
+    name: 'python -m replicated_log append',
+    columns: SIGNAL_COLUMNS,
+    usesDefaultW: true,
+    skip,
+    run: (cell) => cell.write(() => runModule(cell)),
+  },
+];
+
+/** The calls that 0.9.0 has too, with the `log.py` in this folder. */
+export function buildCallRows(folder: string): Row[] {
+  const append = 'Log(*nodes).append(text, w="majority", timeout=timeout)';
+  const decide =
+    'Log(*nodes).decide([name], lambda _: {"message": text, "tags": [name]}, w="majority", timeout=timeout)';
+  return [
+    buildCallRow('append', append, folder, /RuntimeWarning: .*can still lose/),
+    buildCallRow('decide', decide, folder),
+  ];
+}
+
+/** @param pendingWarning only for a call that may return before its write concern is met */
+function buildCallRow(name: string, call: string, folder: string, pendingWarning?: RegExp): Row {
+  return {
+    name: `Python ${name}`,
+    columns: [...limitBy('timeout'), ...SIGNAL_COLUMNS],
+    skip,
+    run: (cell) =>
+      cell.write(async () => {
+        const run = startProgram(cell, call, folder);
+        await run.succeeded();
+        return pendingWarning?.test(run.errors) ? 'pending' : 'success';
+      }),
+  };
+}
+
+function startProgram(cell: Cell, program: string, PYTHONPATH: string): CommandRun {
+  const { t, nodes, id, text, column } = cell;
+  const CELL = JSON.stringify([id, text, column.kind === 'limit' ? column.ms : null]);
+  return forwardSignals(cell, python(t, nodes, PRELUDE + program, { CELL, PYTHONPATH }));
+}
+
+function startWorker(cell: Cell): Worker {
+  const run = startProgram(cell, WORKER, EXAMPLES);
+  run.child.stdout?.once('data', () => cell.waitForTurn().then(() => run.child.stdin?.end()));
+  return { ended: run.succeeded(), stop: () => run.child.kill('SIGTERM') };
+}
+
+async function runModule(cell: Cell): Promise<Report> {
+  const line = [PYTHON, '-Bm', 'replicated_log', 'append', cell.text];
+  const env = { PYTHONPATH: PACKAGES, NODES: cell.nodes.map(({ url }) => url).join() };
+  await forwardSignals(cell, new CommandRun(cell.t, line, env)).succeeded();
+  return 'success';
+}

@@ -1,5 +1,0 @@
-/**
- * The vitest configuration for check.ts. An election can take longer than the default test timeout
- * of 5 s.
- */
-export default { test: { include: ['test/streams/suite.mjs'], testTimeout: 60_000 } };
