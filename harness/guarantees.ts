@@ -12,19 +12,19 @@ export function parseProof(proof: string): [file: string, name: string] {
   return [file, name];
 }
 
-/** Each of these also has a mutant in `test/mutants/`, which its test must kill. */
+/** Each of these also has a mutant in `test/harness/mutants/`, which its test must kill. */
 export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
   'docs/internals/node-protocol.md#addresses': {
     'A member is accepted at its address in `MEMBERS`':
-      'test/simulator/addresses/addresses.test.ts: accept a member without its volume while two are listed by IP address',
+      'test/harness/simulator/addresses/addresses.test.ts: accept a member without its volume while two are listed by IP address',
     'The member list returns to the names of members':
-      'test/simulator/addresses/addresses.test.ts: elect a master while one is down, lose no append, and return to their names',
+      'test/harness/simulator/addresses/addresses.test.ts: elect a master while one is down, lose no append, and return to their names',
     'The member list returns to the name of the master':
-      'test/simulator/addresses/addresses.test.ts: return the master to its name once DNS has its address',
+      'test/harness/simulator/addresses/addresses.test.ts: return the master to its name once DNS has its address',
     'Members without a master find each other through `MEMBERS`':
-      'test/simulator/addresses/addresses.test.ts: elect a master although the newest list has only old addresses for the survivors',
+      'test/harness/simulator/addresses/addresses.test.ts: elect a master although the newest list has only old addresses for the survivors',
     "An operator's move is not undone":
-      'test/simulator/addresses/addresses.test.ts: keep the address of a member that an operator has moved, although its old name leads to it',
+      'test/harness/simulator/addresses/addresses.test.ts: keep the address of a member that an operator has moved, although its old name leads to it',
   },
   'docs/build/streams.md#lifetimes': {
     'A gateway logs how many streams expire':
@@ -44,23 +44,23 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
   },
   'docs/reference/client.md#decide': {
     'A `null` is not based on a stale history':
-      'test/client/decide/confirmation.test.ts: decides again after a null on a stale history, with the elected master',
+      'test/lib/sdk/client/decide/confirmation.test.ts: decides again after a null on a stale history, with the elected master',
     "A decider's error is not based on a stale history":
-      'test/client/decide/confirmation.test.ts: decides again after a throw on a stale history, with the fixed master',
+      'test/lib/sdk/client/decide/confirmation.test.ts: decides again after a throw on a stale history, with the fixed master',
     'An unconfirmed decision returns with a warning':
-      'test/client/decide/confirmation.test.ts: returns its null after 5 s, with a warning',
+      'test/lib/sdk/client/decide/confirmation.test.ts: returns its null after 5 s, with a warning',
     "A decision sees its client's appends":
-      "test/client/decide/options.test.ts: sees the client's own append in its first run",
+      "test/lib/sdk/client/decide/options.test.ts: sees the client's own append in its first run",
     'A decision waits for its `w`':
-      'test/client/decide/options.test.ts: waits for w, by default for DEFAULT_W',
+      'test/lib/sdk/client/decide/options.test.ts: waits for w, by default for DEFAULT_W',
     'A decision reads at its `readConcern`':
-      'test/client/decide/options.test.ts: sees 1 of 1 matches at a stale node with readConcern linearizable',
+      'test/lib/sdk/client/decide/options.test.ts: sees 1 of 1 matches at a stale node with readConcern linearizable',
     'A decision on a trimmed log warns':
-      'test/client/decide/options.test.ts: warns once for each client on a trimmed log, except with allowTrimmed',
+      'test/lib/sdk/client/decide/options.test.ts: warns once for each client on a trimmed log, except with allowTrimmed',
     'After a conflict, a decision reads only the new matches':
-      'test/client/decide/history.test.ts: reads only the new matches',
+      'test/lib/sdk/client/decide/history.test.ts: reads only the new matches',
     'A history never mixes two logs':
-      'test/client/decide/history.test.ts: drops the matches of a replaced log after null',
+      'test/lib/sdk/client/decide/history.test.ts: drops the matches of a replaced log after null',
     'Python confirms a decision that appends nothing':
       'e2e/python/decide.slow.ts: decides again after an exception on a stale history, with the fixed master',
     "A Python decision sees its client's appends":
@@ -108,63 +108,63 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
   },
   'docs/reference/entities.md#guarantees': {
     'A command appends nothing on an outdated state':
-      'test/client/entities/commands.test.ts: appends nothing on an outdated state',
+      'test/lib/sdk/events/entities/commands.test.ts: appends nothing on an outdated state',
     "A command's `null` or throw is linearizable":
-      'test/client/entities/commands.test.ts: reports no throw from an outdated state',
+      'test/lib/sdk/events/entities/commands.test.ts: reports no throw from an outdated state',
     'A command is not decided at a lagging node':
-      'test/client/entities/commands.test.ts: waits for the newest events if its only node is a member that lags',
+      'test/lib/sdk/events/entities/commands.test.ts: waits for the newest events if its only node is a member that lags',
     'A command is stored at `majority`':
-      'test/client/entities/commands.test.ts: waits for a majority, whatever DEFAULT_W is',
+      'test/lib/sdk/events/entities/commands.test.ts: waits for a majority, whatever DEFAULT_W is',
     'An outcome is reported only after its cycle has committed':
-      'test/client/entities/commands.test.ts: report no outcome that depends on a command which is not stored',
+      'test/lib/sdk/events/entities/commands.test.ts: report no outcome that depends on a command which is not stored',
     'A repeated `commandId` runs no decider':
-      'test/client/entities/command-ids.test.ts: a repeated commandId runs no decider, with a current, an outdated or an empty cache',
+      'test/lib/sdk/events/entities/command-ids.test.ts: a repeated commandId runs no decider, with a current, an outdated or an empty cache',
     'Racing commands with one id are stored once':
-      'test/client/entities/command-ids.test.ts: a commandId is stored once from one cycle, and from racing caches',
+      'test/lib/sdk/events/entities/command-ids.test.ts: a commandId is stored once from one cycle, and from racing caches',
     'A `commandId` belongs to one entity':
-      'test/client/entities/command-ids.test.ts: another entity can use the same id, even if the first event matches it',
+      'test/lib/sdk/events/entities/command-ids.test.ts: another entity can use the same id, even if the first event matches it',
     'Each event matches an entity of its command':
-      'test/client/entities/commands.test.ts: throws and names the missing tag if an event matches none of its entities',
+      'test/lib/sdk/events/entities/commands.test.ts: throws and names the missing tag if an event matches none of its entities',
     'An entity throws on a trimmed log':
-      'test/client/entities/cache.test.ts: throws with and without a cached state, and names the option',
+      'test/lib/sdk/events/entities/cache.test.ts: throws with and without a cached state, and names the option',
     'No cached state survives a restore':
-      'test/client/entities/cache.test.ts: is dropped after a restore to a copy that has grown by 5 messages',
+      'test/lib/sdk/events/entities/cache.test.ts: is dropped after a restore to a copy that has grown by 5 messages',
     'A decider cannot change the cached state':
-      'test/client/entities/cache.test.ts: is unaffected by changes in a decider or to a loaded copy',
+      'test/lib/sdk/events/entities/cache.test.ts: is unaffected by changes in a decider or to a loaded copy',
     'A command that is too large fails no other':
-      'test/client/entities/commands.test.ts: succeed beside one that is too large',
+      'test/lib/sdk/events/entities/commands.test.ts: succeed beside one that is too large',
     '`decideAcross` checks all its entities':
-      'test/client/entities/commands.test.ts: appends nothing if an entity that it has only read is outdated',
+      'test/lib/sdk/events/entities/commands.test.ts: appends nothing if an entity that it has only read is outdated',
     'A busy entity pauses for other processes':
       'e2e/entities/fairness.slow.ts: a busy entity starts no cycle during its pause',
     "Entities do not share a schema's default":
-      "test/client/entities/shared-objects.test.ts: evolve may modify a schema's default in the event that has it",
+      "test/lib/sdk/events/entities/shared-objects.test.ts: evolve may modify a schema's default in the event that has it",
     "`evolve` recognizes a transform's constant":
-      'test/client/entities/shared-objects.test.ts: evolve recognizes the constant that a transform returns',
+      'test/lib/sdk/events/entities/shared-objects.test.ts: evolve recognizes the constant that a transform returns',
     'Entities do not share the constant of `initial`':
-      'test/client/entities/shared-objects.test.ts: a rare branch may return the constant of initial for a large state',
+      'test/lib/sdk/events/entities/shared-objects.test.ts: a rare branch may return the constant of initial for a large state',
     'Commands warn of a stored constant':
-      'test/client/entities/sharing-warning.test.ts: causes the warning within one command of many events',
+      'test/lib/sdk/events/entities/sharing-warning.test.ts: causes the warning within one command of many events',
     'A small state shares no constant':
-      'test/client/entities/shared-objects.test.ts: copies a constant that any event stores in a small state',
+      'test/lib/sdk/events/entities/shared-objects.test.ts: copies a constant that any event stores in a small state',
     'A large state shares no constant of an unfamiliar event':
-      'test/client/entities/shared-objects.test.ts: a constant in a nested field after 500 events is not shared in a batch, a catch-up or a first load',
+      'test/lib/sdk/events/entities/shared-objects.test.ts: a constant in a nested field after 500 events is not shared in a batch, a catch-up or a first load',
     'A large state shares no constant that it often stores':
-      'test/client/entities/shared-objects.test.ts: copies a constant that is often stored in a large state, and modified',
+      'test/lib/sdk/events/entities/shared-objects.test.ts: copies a constant that is often stored in a large state, and modified',
     "Another process's `commandId` is remembered":
-      'test/client/entities/seen-ids.test.ts: runs no decider once its event is cached',
+      'test/lib/sdk/events/entities/seen-ids.test.ts: runs no decider once its event is cached',
     'An old `commandId` is remembered':
-      'test/client/entities/seen-ids.test.ts: a repeat is a duplicate after 21,000 other commands',
+      'test/lib/sdk/events/entities/seen-ids.test.ts: a repeat is a duplicate after 21,000 other commands',
     "A repeat's run on an outdated state is discarded":
-      'test/client/entities/seen-ids.test.ts: is a duplicate if its decider returns too large an event on an outdated state',
+      'test/lib/sdk/events/entities/seen-ids.test.ts: is a duplicate if its decider returns too large an event on an outdated state',
     'A burst finishes beside another writer':
       'e2e/entities/fairness.slow.ts: a burst of slow commands finishes beside a writer that appends regularly',
     'A command warns after 10 s of conflicts':
       'e2e/entities/fairness.slow.ts: a slow command warns after 10 s of conflicts',
     "A static render fails no other request's command":
-      'test/client/read/static-render.test.ts: fails no command that shares the cycle of its load',
+      'test/lib/sdk/client/read/static-render.test.ts: fails no command that shares the cycle of its load',
     '`load` ends a static render':
-      "test/client/read/static-render.test.ts: gets its own error from load, beside another request's append",
+      "test/lib/sdk/client/read/static-render.test.ts: gets its own error from load, beside another request's append",
   },
   'docs/reference/jobs.md#work': {
     'The results of a job are appended exactly once':
@@ -190,25 +190,25 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
     'A type without a handler waits for another worker, in order, and costs no attempt':
       "e2e/jobs/events/work.slow.ts: keeps a key's order while a type waits for a worker that has its handler",
     'A type without a handler fails after an hour':
-      'test/client/events/missing-handlers.test.ts: fails a job that it has postponed for an hour, and warns once',
+      'test/lib/sdk/events/missing-handlers.test.ts: fails a job that it has postponed for an hour, and warns once',
     'A job that fails its schema is retried':
       'e2e/jobs/events/work.slow.ts: retries an event that fails its schema, synchronous or not',
     'A message that is no event is a dead letter at once':
       'e2e/jobs/events/work.slow.ts: makes a dead letter at once of a message that is no event',
     'A result waits for room in a full log, and its handler runs once':
-      'test/client/events/full-log.test.ts: keeps a result until there is room, and runs its handler once',
+      'test/lib/sdk/events/full-log.test.ts: keeps a result until there is room, and runs its handler once',
     'A result that can never fit is a failed attempt':
-      'test/client/events/full-log.test.ts: fails the attempt of a result that is one byte too large for an empty log',
+      'test/lib/sdk/events/full-log.test.ts: fails the attempt of a result that is one byte too large for an empty log',
     'An abort ends the wait for room':
-      'test/client/events/full-log.test.ts: resolves at an abort, and releases the job at no cost of an attempt',
+      'test/lib/sdk/events/full-log.test.ts: resolves at an abort, and releases the job at no cost of an attempt',
     'Each job without a handler gets its own hour':
-      'test/client/events/missing-handlers.test.ts: fails no job of a long canary deploy, however old the job is',
+      'test/lib/sdk/events/missing-handlers.test.ts: fails no job of a long canary deploy, however old the job is',
     'A timely ack is not reported as late':
-      'test/client/consume/reports.test.ts: sends no extension with the ack of the same delivery',
+      'test/lib/sdk/client/consume/reports.test.ts: sends no extension with the ack of the same delivery',
     'A worker warns after a restore':
-      'test/client/consume/reports.test.ts: warns once if its first pull has another log id than its start',
+      'test/lib/sdk/client/consume/reports.test.ts: warns once if its first pull has another log id than its start',
     'An async callback that rejects causes only a warning':
-      'test/client/callbacks.test.ts: warns and continues if the promise of a callback rejects',
+      'test/lib/sdk/client/callbacks.test.ts: warns and continues if the promise of a callback rejects',
   },
   'docs/reference/jobs.md#onfinalfailure': {
     '`onFinalFailure` is called after a crash in the last attempt':
@@ -240,23 +240,23 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
     'A tick that a restored log has is not repeated':
       'e2e/jobs/events/schedule-faults.slow.ts: does not repeat a tick that a restored log has before the seq that was read',
     'With `since`, a downtime below half the retention misses no tick':
-      'test/client/events/schedule-seeds.test.ts: appends each tick once in a log with traffic, after downtimes below half the retention',
+      'test/lib/sdk/events/schedule-seeds.test.ts: appends each tick once in a log with traffic, after downtimes below half the retention',
     'With `since`, clocks that differ repeat no trimmed tick':
-      'test/client/events/schedule-since.test.ts: does not repeat a trimmed tick from a clock that was ahead',
+      'test/lib/sdk/events/schedule-since.test.ts: does not repeat a trimmed tick from a clock that was ahead',
     'Skipping a tick that is younger than the retention causes a warning':
-      'test/client/events/schedule-seeds.test.ts: appends each tick once in a quiet log, or warns that it is skipped',
+      'test/lib/sdk/events/schedule-seeds.test.ts: appends each tick once in a quiet log, or warns that it is skipped',
     'With `since`, a schedule continues from a retained tick':
-      'test/client/events/schedule-since.test.ts: skips no tick for clock skew if a trimmed log retains a tick',
+      'test/lib/sdk/events/schedule-since.test.ts: skips no tick for clock skew if a trimmed log retains a tick',
     "With `since`, a result with the schedule's tag loses no tick":
-      'test/client/events/schedule-since.test.ts: loses no tick to a conflict with a result that copies the tag',
+      'test/lib/sdk/events/schedule-since.test.ts: loses no tick to a conflict with a result that copies the tag',
     'A trim of older messages skips no tick of a running schedule':
       'e2e/jobs/events/schedule-faults.slow.ts: appends a tick although a message from during its wait is trimmed just before the tick',
     'The allowance for clock skew is at most a quarter of the retention':
-      'test/client/events/schedule-since.test.ts: allows for a skew of exactly 50000 ms with RETAIN_MS=200000',
+      'test/lib/sdk/events/schedule-since.test.ts: allows for a skew of exactly 50000 ms with RETAIN_MS=200000',
     'No tick at or before `since` is appended':
-      'test/client/events/schedule-since.test.ts: waits for a future since, although the log has an older tick',
+      'test/lib/sdk/events/schedule-since.test.ts: waits for a future since, although the log has an older tick',
     "A late result with a tick's tags repeats no tick":
-      "test/client/events/schedule-mistakes.test.ts: repeats no tick after late results that copy a tick's tags",
+      "test/lib/sdk/events/schedule-mistakes.test.ts: repeats no tick after late results that copy a tick's tags",
   },
   'docs/reference/consumers.md#order-keys-take-turns': {
     'The first message of another order key starts within about 3 × (K + H) deliveries':
@@ -396,7 +396,7 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
     'Consumers deliver the new messages that take the seqs of lost messages':
       'test/lib/server/replication/backup-rules.test.ts: moves a consumer back to the end of the log, also after a reset beyond it',
     'The result of a job of the old log is rejected':
-      'test/client/consume/expired-results.test.ts: of another log are rejected through a member that forwards them',
+      'test/lib/sdk/client/consume/expired-results.test.ts: of another log are rejected through a member that forwards them',
     'A tail of the old log is reset':
       'e2e/backup/restore-command.slow.ts: makes a tail of the old log reset with other-log',
   },
@@ -444,7 +444,7 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
   ...FEATURE_GUARANTEES,
   'docs/guarantees.md#the-promise': {
     'An acknowledged entry and its key survive a restart of the master':
-      'test/processes/replication/recovery.test.ts: recovers every message and idempotency key, on another port, in the next epoch',
+      'test/cluster/recovery.test.ts: recovers every message and idempotency key, on another port, in the next epoch',
     'Every secondary converges to the log of the newest master':
       'test/lib/server/core/log/apply.test.ts: ends with exactly the log of the last master, in 300 random histories',
     'Anything that a master accepts can be replicated, read, stored and recovered':
@@ -454,13 +454,13 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
     'No frame can exhaust the epochs':
       'e2e/replication/epochs.slow.ts: is reused by each following master, which still accepts appends',
     'A node that lost its data is complete again once it has caught up':
-      'test/processes/replication/recovery.test.ts: is complete again once it has every entry that existed when it rejoined',
+      'test/cluster/recovery.test.ts: is complete again once it has every entry that existed when it rejoined',
     'A rolling restart that waits for readiness loses nothing that all nodes had acknowledged':
       'e2e/compatibility/upgrades/roll-out.slow.ts: keeps every w=all append, because a node is ready only once it has caught up',
   },
   'docs/guarantees.md#what-each-w-survives': {
     'An append is acknowledged once `w` nodes have stored it':
-      'test/processes/appends/write-concern.test.ts: returns 201 once w nodes store the message, and lists them',
+      'test/cluster/write-concern.test.ts: returns 201 once w nodes store the message, and lists them',
     'A node under two names counts once':
       'test/lib/server/core/master-recovery.test.ts: counts a node once even if two names lead to it',
     'A restarted node counts only for what it still has':
@@ -470,7 +470,7 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
     'A master without secondaries keeps its whole log across a kill':
       'e2e/storage/disk.slow.ts: recover a lone master from its own disk, in the next epoch',
     'A master may be killed at any instant':
-      'test/processes/storage/disk-kill.test.ts: a master that is killed at a random time keeps every acknowledged append',
+      'test/cluster/disk-kill.test.ts: a master that is killed at a random time keeps every acknowledged append',
     'A record torn by a crash is dropped and logged':
       'e2e/storage/disk.slow.ts: has its torn tail dropped, with a warning',
     'A corrupt log is not served':
@@ -498,11 +498,11 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
     'All nodes return the same bytes':
       'e2e/reads/identical-reads.slow.ts: returns identical bytes for any history, key, message and page',
     'Message 4 is never visible before message 3':
-      'test/processes/replication/replicate.test.ts: shows 1 - 1 - 1 - 1,2,3,4 when it receives 1, 3, 4, 2',
+      'test/cluster/replicate.test.ts: shows 1 - 1 - 1 - 1,2,3,4 when it receives 1, 3, 4, 2',
     'A secondary stores each message once, despite lost acks and retries':
       'e2e/replication/catch-up.slow.ts: without duplicates when its acks are lost or it fails at random',
     'An idempotency key appends once':
-      'test/processes/appends/api.test.ts: deduplicates appends by idempotency key, quoted or not',
+      'test/cluster/appends.test.ts: deduplicates appends by idempotency key, quoted or not',
     'A keyed batch is never split across frames':
       'test/lib/server/replication/fetch-route.test.ts: splits frames by message count and bytes, but never within a keyed append',
     'A keyed batch arrives intact over a slow link':
@@ -544,35 +544,35 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
     'A new master adopts the most up-to-date log':
       'test/lib/server/core/recovery/recovery.test.ts: truncates a local suffix that the best log does not have',
     'A request for an earlier incarnation of a node changes nothing':
-      'test/processes/replication/recovery.test.ts: rejects frames and ignores prepares that are addressed to another incarnation',
+      'test/cluster/recovery.test.ts: rejects frames and ignores prepares that are addressed to another incarnation',
     'An older master is fenced':
-      'test/processes/replication/recovery.test.ts: is fenced permanently, reports it, and returns 503 to waiting clients',
+      'test/cluster/recovery.test.ts: is fenced permanently, reports it, and returns 503 to waiting clients',
     'An ack with a higher epoch fences a master':
       'test/lib/server/core/master-fencing.test.ts: by an ack with a higher epoch ends all waits, rejects appends and still serves reads',
   },
   'docs/internals/recovery.md#who-may-take-over': {
     'A new master waits for a paused node that may have the only copy of an entry':
-      'test/processes/replication/recovery.test.ts: waits while the only other copy of an acknowledged entry is unreachable',
+      'test/cluster/recovery.test.ts: waits while the only other copy of an acknowledged entry is unreachable',
     'A new master creates no new log while a node that had one is down':
       'test/lib/server/core/recovery/recovery-promises.test.ts: prevents a new log after reporting one in the poll, although it is now down',
     'A master with a disk does not wait for a paused node':
-      'test/processes/replication/recovery.test.ts: does not wait if it has a disk, because its own log counts',
+      'test/cluster/recovery.test.ts: does not wait if it has a disk, because its own log counts',
     'Without a majority nothing is adopted or appended':
-      'test/processes/replication/recovery.test.ts: stays recovering, rejects appends with 503, and recovers once one secondary is up',
+      'test/cluster/recovery.test.ts: stays recovering, rejects appends with 503, and recovers once one secondary is up',
     'A hung secondary delays startup by at most `RECOVERY_TIMEOUT_MS`':
-      'test/processes/replication/recovery.test.ts: delays the recovery by RECOVERY_TIMEOUT_MS and is then retried',
+      'test/cluster/recovery.test.ts: delays the recovery by RECOVERY_TIMEOUT_MS and is then retried',
   },
   'docs/internals/recovery.md#how-a-master-is-elected': {
     'A master that dies is replaced, and rejoins as a secondary':
-      'test/processes/elections/elections.test.ts: is replaced, and rejoins as a secondary',
+      'test/cluster/elections.test.ts: is replaced, and rejoins as a secondary',
     'A retry appends a `w=1` entry that the next master lacks exactly once':
       'e2e/elections/fencing.slow.ts: returns 503 fenced; the new master does not have the entry and appends it once',
     'An entry that the next master has is found by its key':
       'e2e/elections/fencing.slow.ts: returns 503 fenced; the new master has the entry and deduplicates the retry',
     'A log is created only when all members have responded':
-      'test/processes/elections/elections.test.ts: creates a log only once all members have responded',
+      'test/cluster/elections.test.ts: creates a log only once all members have responded',
     'Without a majority no node accepts appends':
-      'test/processes/elections/elections.test.ts: leaves a lone member that returns 503 no-master for appends and still serves reads',
+      'test/cluster/elections.test.ts: leaves a lone member that returns 503 no-master for appends and still serves reads',
     'Without a majority no node serves a linearizable read':
       'e2e/elections/reads.slow.ts: returns 503 at a master that cannot reach a majority',
     'A deposed master that resumes follows the newer master':

@@ -4,16 +4,16 @@ import { useLaggingSecondary } from '../../harness/sdk/client/layouts.ts';
 
 useLaggingSecondary();
 
-await import('../../test/client/conditional-and-ranges.test.ts');
+await import('../../test/lib/sdk/client/conditional-and-ranges.test.ts');
 await import('./read/before.slow.ts');
-await import('../../test/client/read/tail-batches.test.ts');
-await import('../../test/client/read/time-strings.test.ts');
-await import('../../test/client/read/until.test.ts');
-await import('../../test/client/events/calls.test.ts');
+await import('../../test/lib/sdk/client/read/tail-batches.test.ts');
+await import('../../test/lib/sdk/client/read/time-strings.test.ts');
+await import('../../test/lib/sdk/client/read/until.test.ts');
+await import('../../test/lib/sdk/events/calls.test.ts');
 await import('../jobs/events/schedule.slow.ts');
 await import('../tags/client.slow.ts');
 if (isInDepth) {
-  await import('../../test/client/events/schedule-since.test.ts');
+  await import('../../test/lib/sdk/events/schedule-since.test.ts');
   await import('../jobs/events/schedule-faults.slow.ts');
-  await import('../../test/client/events/schedule-mistakes.test.ts');
+  await import('../../test/lib/sdk/events/schedule-mistakes.test.ts');
 }

@@ -26,7 +26,7 @@ import { PYTHON } from '../../harness/python/support.ts';
 
 const APP_PYTHON = process.env.APP_PYTHON ?? PYTHON;
 const LIBRARIES = 'django, httpx, psycopg, pytest, sentry_sdk';
-const PYTHONPATH = `${join(ROOT, 'python')}:${join(ROOT, 'test/client/python')}`;
+const PYTHONPATH = `${join(ROOT, 'python')}:${join(ROOT, 'test/python')}`;
 const skip =
   spawnSync(APP_PYTHON, ['-c', `import ${LIBRARIES}`]).status !== 0 &&
   `APP_PYTHON names no interpreter with ${LIBRARIES}`;

@@ -24,23 +24,23 @@ const CORE = [
 /** Files without sockets and real timers. If one fails only sometimes, a rerun would hide a bug. */
 const DETERMINISTIC = [
   ...CORE,
-  'test/chaos/rules/',
+  'test/harness/chaos/rules/',
   'test/lib/server/wire/',
-  'test/mutants/',
-  'test/simulator/',
+  'test/harness/mutants/',
+  'test/harness/simulator/',
 ];
 
 /** The steps of `make release-check` that run test files. A file is in the first that matches. */
 const AREAS = {
-  simulations: ['test/simulator/'],
-  releases: ['test/releases/'],
+  simulations: ['test/harness/simulator/'],
+  releases: ['test/harness/releases/'],
   docker: ['e2e/deployment/docker.', 'e2e/deployment/starts/compose.'],
   swarm: ['e2e/deployment/starts/swarm.'],
   soak: ['e2e/deployment/docker-variants.', 'e2e/package/git-address.'],
-  storage: ['test/lib/server/storage/', 'test/processes/storage/', 'e2e/backup/'],
+  storage: ['test/lib/server/storage/', 'test/cluster/', 'e2e/backup/'],
   compatibility: ['e2e/compatibility/', 'e2e/compatibility/upgrades/'],
   clients: ['test/client/', 'e2e/cli/', 'e2e/start-log/'],
-  processes: ['test/processes/', 'e2e/streams/'],
+  processes: ['test/', 'e2e/streams/'],
   browser: ['e2e/web-ui/'],
   manual: ['test/docs/', 'e2e/course/'],
   deployment: ['test/deploy/'],

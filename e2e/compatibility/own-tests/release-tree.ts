@@ -72,7 +72,7 @@ function adaptTest(file: string, source: string): string {
 }
 
 /**
- * Gives `test/processes/` the current in-process nodes. `test/client/` keeps those of the release,
+ * Gives `test/` the current in-process nodes. `test/client/` keeps those of the release,
  * and so tests the current client with old nodes.
  */
 function replaceLocalNodes(tree: string): void {

@@ -1,0 +1,156 @@
+/** The calls of `EventLog` against a real node: filters, batches, results and invalid messages. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { Snooze } from '../../../../src/client.ts';
+import { range } from '../../../../harness/support/range.ts';
+import { collected, seqsOf } from '../../../../harness/sdk/client/support.ts';
+import { drain, listEvents, MAILED, PAID, PLACED, setUp } from '../../../../harness/sdk/events/support.ts';
+
+const INVALID = [
+  'secret',
+  'null',
+  '{"type":"other"}',
+  '{"type":"placed","cents":"secret"}',
+  JSON.stringify(PAID),
+];
+
+it("append() takes the client's options, and adds their tags", async (t) => {
+  const { log, events } = await setUp(t);
+  assert.equal((await events.append([PLACED, MAILED], { tags: [['a'], ['b']] })).count, 2);
+  await events.append(PAID, { tags: ['c'], key: 'k' });
+  assert((await events.append(PAID, { tags: ['c'], key: 'k' })).isDuplicate);
+  await assert.rejects(events.append(MAILED, { key: 'k' }), { status: 422 });
+  await assert.rejects(events.append(PAID, { unless: { tags: ['paid'] } }), { status: 412 });
+  await assert.rejects(events.append(PAID, { unles: {} } as never), /did you mean 'unless'/);
+  await assert.rejects(events.append([PAID, PAID], { tags: [['a']] }), /1 lists for 2 events/);
+  const tags = (await collected(log.readAll())).map((entry) => entry.tags?.join());
+  assert.deepEqual(tags, ['placed,order:o1,a', 'mailed,b', 'paid,order:o1,c']);
+});
+
+it('selects the events that match both types and tags', async (t) => {
+  const { events } = await setUp(t);
+  await events.append([PLACED, PAID, { ...PAID, order: 'o2' }, { ...PAID, order: 'o3' }]);
+  await events.append(MAILED, { tags: ['paid'] });
+  const read = async (options: object) => seqsOf(await collected(events.readAll(options)));
+  assert.deepEqual(await read({ types: ['paid'] }), [2, 3, 4]);
+  assert.deepEqual(await read({ tags: ['order:o1'] }), [1, 2]);
+  assert.deepEqual(await read({ types: ['paid'], tags: [['order:o1'], ['order:o3']] }), [2, 4]);
+  assert.deepEqual(await read({ types: ['placed', 'paid'], tags: ['order:o1'], last: 1 }), [2]);
+  for (const options of [
+    { types: [] },
+    { types: 'paid' },
+    { types: ['payed'] },
+    { type: 'paid' },
+    { types: ['paid'], tags: [] },
+    { types: ['paid'], tags: 'order:o1' },
+    { types: ['paid'], tags: ['a', ['b']] },
+    { onInvalid: 'skip' },
+  ])
+    await assert.rejects(events.tail(options as never).next(), TypeError, JSON.stringify(options));
+  await assert.rejects(
+    events.consume('jobs', {} as never, () => {}),
+    /needs the option types/,
+  );
+  await assert.rejects(
+    events.decide({} as never, () => null),
+    /needs the option types/,
+  );
+  await assert.rejects(
+    events.consume('jobs', { tags: ['a'] }, function* () {} as never),
+    /generator/,
+  );
+});
+
+it('decide() appends the batch of only one of several racing decisions', async (t) => {
+  const { events } = await setUp(t);
+  await events.append(PLACED);
+  const filter = { types: ['paid'], tags: ['order:o1'] } as const;
+  const pay = () =>
+    events.decide(filter, async (history) => (history.length > 0 ? [] : [PAID, MAILED]));
+  const receipts = await Promise.all(range(1, 5).map(pay));
+  assert.equal(receipts.filter((receipt) => receipt !== null).length, 1);
+  await assert.rejects(
+    events.decide(filter, () => undefined as never),
+    TypeError,
+  );
+  await assert.rejects(
+    events.decide(filter, () => ({ type: 'placed' }) as never),
+    /order, cents/,
+  );
+  assert.deepEqual(await listEvents(events.readAll()), [PLACED, PAID, MAILED]);
+});
+
+it('reads and decisions throw at an invalid message, unless onInvalid is given', async (t) => {
+  const { log, events } = await setUp(t);
+  await events.append(PLACED);
+  await log.append(INVALID, { tags: ['placed'] });
+  await events.append(PLACED);
+  const types = ['placed'] as const;
+  const expected = { name: 'InvalidEventError', seq: 2, message: 'the event at seq 2 is not JSON' };
+  await assert.rejects(
+    events.decide({ types }, () => PAID),
+    expected,
+  );
+  for (const method of ['readAll', 'tail', 'tailBatches'] as const) {
+    const seqs: number[] = [];
+    const read = async (options: object) => {
+      for await (const item of events[method]({ types, ...options })) {
+        seqs.push(...seqsOf('entries' in item ? item.entries : [item]));
+        if (seqs.includes(7)) break;
+      }
+    };
+    await assert.rejects(read({}), expected);
+    assert.deepEqual(seqs.splice(0), [1]);
+    const skipped: number[] = [];
+    await read({ onInvalid: async (_: Error, { seq }: { seq: number }) => skipped.push(seq) });
+    assert.deepEqual(
+      [seqs, skipped],
+      [
+        [1, 7],
+        [2, 3, 4, 5, 6],
+      ],
+    );
+  }
+  const batches = events.tailBatches({ types });
+  assert.match((await batches.next()).value?.position ?? '', /^1-/);
+  await batches.return();
+});
+
+it('a worker makes an invalid message a dead letter at once, without its values', async (t) => {
+  const { log, events } = await setUp(t);
+  await log.append(INVALID, { tags: ['placed'] });
+  await events.append(PLACED);
+  const handled: unknown[] = [];
+  await drain(log, (signal) =>
+    events.consume('jobs', { types: ['placed'], signal, onError() {} }, ({ event }) => {
+      handled.push(event);
+    }),
+  );
+  assert.deepEqual(handled, [PLACED]);
+  const letters = await log.deadLetters('jobs');
+  assert.deepEqual(
+    letters.map(({ attempt }) => attempt),
+    [1, 1, 1, 1, 1],
+  );
+  for (const { error } of letters) assert.match(error, /^the event (?!.*secret)/);
+});
+
+it('a worker appends valid results, and never an unvalidated one', async (t) => {
+  const { log, events } = await setUp(t);
+  const invalid = [{ type: 'placed' }, [MAILED, 7], [[MAILED]], { message: 'plain' }];
+  const ignored = [[], null, 7, { id: 1 }, new Response()];
+  const results = [...invalid, MAILED, [PAID, MAILED], ...ignored, new Snooze(0), PAID];
+  await events.append(range(1, 12).map(() => PLACED));
+  await drain(log, (signal) =>
+    events.consume(
+      'jobs',
+      { types: ['placed'], signal, onError() {} },
+      async () => results.shift() as never,
+    ),
+  );
+  const letters = await log.deadLetters('jobs');
+  assert.deepEqual(seqsOf(letters), [1, 2, 3, 4]);
+  for (const { error } of letters) assert.match(error, /^the handler has finished, but/);
+  const appended = events.readAll({ from: 13, readConcern: 'linearizable' });
+  assert.deepEqual(await listEvents(appended), [MAILED, PAID, MAILED, PAID]);
+});

@@ -1,0 +1,123 @@
+/** The parts of a read model that need no database. */
+import assert from 'node:assert/strict';
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { test } from 'node:test';
+import pg from 'pg';
+import { type Entry, ReplicatedLogClient } from '../../../../../src/client.ts';
+import { EventLog, event } from '../../../../../src/events.ts';
+import { CancelScope } from '../../../../../src/lib/sdk/client/cancel-scope.ts';
+import { collectBatches } from '../../../../../src/lib/sdk/postgres/read-model/batches.ts';
+import { SharedCall } from '../../../../../src/lib/sdk/postgres/read-model/shared-call.ts';
+import { type Driver, ReadModel } from '../../../../../src/postgres.ts';
+
+const pool = { query: () => assert.fail('no statement is expected') };
+const log = new ReplicatedLogClient({ nodes: ['8080'], signal: AbortSignal.abort() });
+const events = new EventLog(log, { counted: event<{ n: number }>() });
+const valid = { name: 'a', tags: ['a'] };
+const open = (options: object = {}) => new ReadModel(pool, log, { ...valid, ...options });
+const follow = (options: object) => open().follow(events, options, async () => {});
+const project = (db: Driver, options = {}) =>
+  new ReadModel(db, log, valid).project(events, options, () => {});
+
+for (const [name, call, message] of [
+  ['a pool without query', () => new ReadModel({} as never, log, valid), /pool must/],
+  ['an EventLog as the log', () => new ReadModel(pool, events as never, valid), /log must/],
+  ['an empty name', () => open({ name: '' }), /name must/],
+  ['no tags', () => open({ tags: undefined }), /tags must/],
+  ['the option types', () => open({ types: ['a'] }), /no option 'types'/],
+  ['from 0', () => open({ from: 0 }), /from must/],
+  ['an invalid table', () => open({ table: 'a.b.c' }), /table must/],
+  ['a client as the events', () => open().follow(log as never, {}, async () => {}), /events must/],
+  ['no handler', () => open().follow(events, {}, undefined as never), /last argument/],
+  ['another kind of pool for project', () => project(pool), /pass a pg.Pool.*or use follow/],
+  ['a single client for project', () => project(new pg.Client()), /needs a Pool of pg/],
+  [
+    'an unknown option of project',
+    () => project(new pg.Pool(), { batch: 1 }),
+    /project.* no option/,
+  ],
+  ['max 0', () => follow({ max: 0 }), /max must/],
+  ['no time limit', () => follow({ handlerTimeoutMs: Infinity }), /handlerTimeoutMs must/],
+  ['a logger as onError', () => follow({ onError: console }), /onError must/],
+  ['a controller as the signal', () => follow({ signal: new AbortController() }), /signal must/],
+  ['an unknown option of caughtUp', () => open().caughtUp({ timeoutMs: 1 } as never), /no option/],
+  [
+    'a signal as the options',
+    () => open().caughtUp(AbortSignal.abort() as never),
+    /must be an object/,
+  ],
+  ['a string for decode', () => events.decode('{}' as never), /takes an entry/],
+] as const)
+  test(`rejects ${name}`, () => assert.rejects(async () => call(), message));
+
+for (const [call, config, handlerTimeoutMs, warnings] of [
+  ['follow', { query_timeout: 5000 }, undefined, 1],
+  ['follow', { connectionString: 'postgres://a/b?query_timeout=5000' }, undefined, 1],
+  ['follow', { query_timeout: 5000 }, 4000, 0],
+  ['follow', { query_timeout: 0 }, undefined, 0],
+  ['project', { query_timeout: 5000 }, undefined, 0],
+] as const)
+  test(`${call} emits ${warnings} warnings for ${JSON.stringify({ ...config, handlerTimeoutMs })}`, async (t) => {
+    const emitWarning = t.mock.method(process, 'emitWarning', () => {});
+    const model = new ReadModel(new pg.Pool(config), log, valid);
+    const run: ReadModel['follow'] = model[call].bind(model) as never;
+    await run(events, { signal: AbortSignal.abort(), handlerTimeoutMs }, async () => {});
+    assert.equal(emitWarning.mock.callCount(), warnings);
+  });
+
+test('decode returns a copy of the entry with its event', async () => {
+  const entry = Object.freeze({ seq: 1, message: '{"type":"counted","n":2}' });
+  assert.deepEqual(await events.decode(entry), { ...entry, event: { type: 'counted', n: 2 } });
+});
+
+async function divide(entries: Entry[]) {
+  async function* read() {
+    yield { entries, end: `${entries.length}`, start: 1 };
+  }
+  const splits: number[] = [];
+  const ends = [];
+  for await (const { end } of collectBatches(read(), 100, (seq) => splits.push(seq)))
+    ends.push(end.seq);
+  return { ends, splits };
+}
+
+test('splits the entries of one time only above 50,000, and reports it', async () => {
+  const entries = Array.from({ length: 50_001 }, (_, at) => ({
+    seq: at + 1,
+    message: '',
+    time: 'a',
+  }));
+  assert.deepEqual(await divide(entries), { ends: [50_000, 50_001], splits: [50_000] });
+});
+
+test('ends a batch of large messages early, between two times', async () => {
+  const message = 'x'.repeat(16_000_000);
+  const entries = ['a', 'a', 'b'].map((time, at) => ({ seq: at + 1, message, time }));
+  assert.deepEqual(await divide(entries), { ends: [2, 3], splits: [] });
+});
+
+test('a shared call gives no caller the result of a run that began before it', async () => {
+  let runs = 0;
+  const shared = new SharedCall(async () => ++runs);
+  assert.deepEqual(await Promise.all([shared.join(), shared.join(), shared.join()]), [1, 2, 2]);
+});
+
+test('a shared call cancels its run when the last caller leaves', async () => {
+  let runs = 0;
+  const shared = new SharedCall(async (scope) =>
+    ++runs === 1 ? scope.within(new Promise(() => {})) : runs,
+  );
+  const caller = new CancelScope([]);
+  const first = shared.join(caller);
+  caller.close();
+  await assert.rejects(first);
+  assert.equal(await shared.join(), 2);
+});
+
+test('a shared call throws the end of a static render only in that render', async () => {
+  const render = new AsyncLocalStorage<boolean>();
+  const end = Object.assign(new Error('not static'), { digest: 'DYNAMIC_SERVER_USAGE' });
+  const shared = new SharedCall(async () => (render.getStore() ? Promise.reject(end) : 'result'));
+  const inRender = render.run(true, () => shared.join().catch((error) => error));
+  assert.deepEqual(await Promise.all([inRender, shared.join()]), [end, 'result']);
+});
