@@ -12,7 +12,7 @@ export function parseProof(proof: string): [file: string, name: string] {
   return [file, name];
 }
 
-/** Each of these also has a mutant in `test/harness/mutants/`, which its test must kill. */
+/** Each of these also has a mutant in `harness/mutants/`, which its test must kill. */
 export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
   'docs/internals/node-protocol.md#addresses': {
     'A member is accepted at its address in `MEMBERS`':

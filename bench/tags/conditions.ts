@@ -1,6 +1,7 @@
 /** Conditional appends, compared with plain appends and with NATS JetStream. */
-import { newKey } from '../../src/lib/sdk/client/append/idempotency-key.ts';
+
 import { freePort } from '../../harness/support/nodes/port.ts';
+import { newKey } from '../../src/lib/sdk/client/append/idempotency-key.ts';
 import { MESSAGE } from '../large-log/disk-log.ts';
 import { callOnce, DAY_NS, parse } from '../large-log/jetstream.ts';
 import { NatsConnection } from '../load/nats-connection.ts';

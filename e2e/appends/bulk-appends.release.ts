@@ -2,8 +2,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { ProblemError } from '../../src/client.ts';
-import { FORWARDED } from '../../src/lib/server/wire/forwarded.ts';
 import { clientOf } from '../../harness/sdk/client/support.ts';
 import { CommandRun } from '../../harness/support/command.ts';
 import {
@@ -21,6 +19,8 @@ import { freePort } from '../../harness/support/nodes/port.ts';
 import { range } from '../../harness/support/range.ts';
 import { commandOf } from '../../harness/support/runtime.ts';
 import { waitFor } from '../../harness/support/wait.ts';
+import { ProblemError } from '../../src/client.ts';
+import { FORWARDED } from '../../src/lib/server/wire/forwarded.ts';
 
 /** Sends a bulk request and returns the response lines, sorted by append index. */
 async function linesOf({ url }: { readonly url: string }, body: object, headers = {}) {

@@ -4,18 +4,14 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { Dice } from '../../harness/server/support.ts';
+import { isInDepth } from '../../harness/support/depth.ts';
 import { HttpProblem } from '../../src/lib/protocol/problems.ts';
 import type { Frame } from '../../src/lib/server/core/rpc.ts';
-import {
-  type AppendBody,
-  parseAppend,
-  readAppend,
-} from '../../src/lib/server/wire/append-body.ts';
+import { type AppendBody, parseAppend, readAppend } from '../../src/lib/server/wire/append-body.ts';
 import { parseJson } from '../../src/lib/server/wire/fields.ts';
 import { parseFrame, readFrame } from '../../src/lib/server/wire/frame.ts';
 import { findMessages } from '../../src/lib/server/wire/json-fast-path.ts';
-import { isInDepth } from '../../harness/support/depth.ts';
-import { Dice } from '../../harness/server/support.ts';
 
 type Read = AppendBody | Frame;
 

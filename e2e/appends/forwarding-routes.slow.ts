@@ -4,13 +4,6 @@ import { createServer, type ServerResponse } from 'node:http';
 import { createInterface } from 'node:readline';
 import { json as readJson } from 'node:stream/consumers';
 import { describe, it, type TestContext } from 'node:test';
-import { readLines } from '../../src/lib/protocol/outbound/chunks.ts';
-import { RouteHealth } from '../../src/lib/sdk/client/line-stream/route-health.ts';
-import { DEFERRED_LINES_BYTES_MAX } from '../../src/lib/server/api/limits.ts';
-import type { ConfirmEnd } from '../../src/lib/server/core/concerns/read-index.ts';
-import type { Rejection } from '../../src/lib/server/core/rejection.ts';
-import { Partition } from '../../src/lib/server/replication/partition.ts';
-import { FORWARDED } from '../../src/lib/server/wire/forwarded.ts';
 import {
   disableStreamBackoff,
   fakeNode,
@@ -21,12 +14,19 @@ import {
   RECEIPT,
   type RecordedRequest,
 } from '../../harness/sdk/client/support.ts';
+import { type CallRoute, serveRoutes } from '../../harness/server/api/served-routes.ts';
+import { listen } from '../../harness/server/http/listen.ts';
+import { serve } from '../../harness/server/replication/serve.ts';
 import { openRaw, rawAppend } from '../../harness/support/http/raw.ts';
 import { range } from '../../harness/support/range.ts';
 import { DEADLINE_MS, waitFor } from '../../harness/support/wait.ts';
-import { listen } from '../../harness/server/http/listen.ts';
-import { serve } from '../../harness/server/replication/serve.ts';
-import { type CallRoute, serveRoutes } from '../../harness/server/api/served-routes.ts';
+import { readLines } from '../../src/lib/protocol/outbound/chunks.ts';
+import { RouteHealth } from '../../src/lib/sdk/client/line-stream/route-health.ts';
+import { DEFERRED_LINES_BYTES_MAX } from '../../src/lib/server/api/limits.ts';
+import type { ConfirmEnd } from '../../src/lib/server/core/concerns/read-index.ts';
+import type { Rejection } from '../../src/lib/server/core/rejection.ts';
+import { Partition } from '../../src/lib/server/replication/partition.ts';
+import { FORWARDED } from '../../src/lib/server/wire/forwarded.ts';
 
 /** A member with a fake master that gives these responses in order, and repeats the last one. */
 const memberOf = (t: TestContext, ...responses: Handler[]) =>

@@ -5,13 +5,13 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { describe, it } from 'node:test';
+import { health, waitForLength } from '../../harness/support/http/client.ts';
+import { kill, processes } from '../../harness/support/nodes/processes.ts';
 import {
   appendBodyBytesMax,
   BATCH_MESSAGES_MAX,
   MESSAGE_BYTES_CEILING,
 } from '../../src/lib/protocol/limits.ts';
-import { health, waitForLength } from '../../harness/support/http/client.ts';
-import { kill, processes } from '../../harness/support/nodes/processes.ts';
 
 /** The SHA-256 of the log as JSON, computed without buffering it. */
 async function digestOf(node: { readonly url: string }): Promise<string> {

@@ -1,10 +1,10 @@
-/** The main procedure of docs/operate/backups.md. `procedures.release.test.ts` has the others. */
+/** The main procedure of docs/operate/backups.md. `procedures.release.ts` has the others. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { health } from '../../harness/support/http/client.ts';
-import { waitFor } from '../../harness/support/wait.ts';
 import { BusyApplication, FIXED, replaceSurvivor } from '../../harness/backup/busy-application.ts';
 import { assertRejected, backUp, newBackupPath, runRestore } from '../../harness/backup/support.ts';
+import { health } from '../../harness/support/http/client.ts';
+import { waitFor } from '../../harness/support/wait.ts';
 
 it('a restore undoes a trim and loses no job, while workers and a read replica keep running', async (t) => {
   const application = await BusyApplication.start(t, FIXED);

@@ -3,6 +3,17 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
+import {
+  appendBatches,
+  assertRejected,
+  backUp,
+  describeFiles,
+  newBackupPath,
+  readEntries,
+  restore,
+  startBackup,
+  startInterruptingProxy,
+} from '../../harness/backup/support.ts';
 import { missingHistory } from '../../harness/releases/history.ts';
 import { runCommand } from '../../harness/support/command.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
@@ -23,17 +34,6 @@ import { OldRelease } from '../../harness/support/nodes/old-release.ts';
 import { freePort } from '../../harness/support/nodes/port.ts';
 import { processes } from '../../harness/support/nodes/processes.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import {
-  appendBatches,
-  assertRejected,
-  backUp,
-  describeFiles,
-  newBackupPath,
-  readEntries,
-  restore,
-  startBackup,
-  startInterruptingProxy,
-} from '../../harness/backup/support.ts';
 
 function trim({ url }: HasUrl, before: number) {
   return assertStatus('200 ok', request(`${url}/messages?before=${before}`, { method: 'DELETE' }));

@@ -3,16 +3,22 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { it, type TestContext } from 'node:test';
-import { ConsumerReplica } from '../../src/lib/server/consumers/table/replica.ts';
-import { findFloor } from '../../src/lib/server/consumers/table/state.ts';
-import { seededRandom } from '../../src/lib/server/runtime/random.ts';
-import { openStorage } from '../../src/lib/server/storage/storage.ts';
+import {
+  appendBatches,
+  backUp,
+  copyDirectory,
+  newBackupPath,
+  startBackup,
+} from '../../harness/backup/support.ts';
 import { runCommand } from '../../harness/support/command.ts';
 import { isInDepth } from '../../harness/support/depth.ts';
 import { messages } from '../../harness/support/http/client.ts';
 import { ConsumerAt } from '../../harness/support/http/consumers.ts';
 import { startCluster } from '../../harness/support/nodes/local.ts';
-import { appendBatches, backUp, copyDirectory, newBackupPath, startBackup } from '../../harness/backup/support.ts';
+import { ConsumerReplica } from '../../src/lib/server/consumers/table/replica.ts';
+import { findFloor } from '../../src/lib/server/consumers/table/state.ts';
+import { seededRandom } from '../../src/lib/server/runtime/random.ts';
+import { openStorage } from '../../src/lib/server/storage/storage.ts';
 
 const NODE_OPTIONS = `--import=${new URL('faulty-disk.mjs', import.meta.url).href}`;
 /** How many points of a run each fault is tried at. The release check tries them all. */

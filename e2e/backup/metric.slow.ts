@@ -2,13 +2,18 @@
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { describe, it } from 'node:test';
+import { appendBatches, backUp, newBackupPath, startBackup } from '../../harness/backup/support.ts';
+import { MetricChecks } from '../../harness/monitoring/metric-checks.ts';
 import { missingHistory } from '../../harness/releases/history.ts';
 import { CommandRun } from '../../harness/support/command.ts';
-import { assertStatus, type HasUrl, mustAppend, request } from '../../harness/support/http/client.ts';
+import {
+  assertStatus,
+  type HasUrl,
+  mustAppend,
+  request,
+} from '../../harness/support/http/client.ts';
 import { kill, newDiskCluster, startRecovered } from '../../harness/support/nodes/local.ts';
 import { OldRelease } from '../../harness/support/nodes/old-release.ts';
-import { MetricChecks } from '../../harness/monitoring/metric-checks.ts';
-import { appendBatches, backUp, newBackupPath, startBackup } from '../../harness/backup/support.ts';
 
 /** Its command sends no `Backup-State`. */
 const WITHOUT_BACKUP_STATE = '0.7.0';

@@ -3,11 +3,6 @@ import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { skip } from '../../harness/python/support.ts';
-import { runCommand } from '../../harness/support/command.ts';
-import { health } from '../../harness/support/http/client.ts';
-import type { Member } from '../../harness/support/nodes/local.ts';
-import { waitFor } from '../../harness/support/wait.ts';
 import {
   BusyApplication,
   ELECTED,
@@ -16,6 +11,11 @@ import {
   waitUntilReady,
 } from '../../harness/backup/busy-application.ts';
 import { backUp, copyDirectory, newBackupPath, runRestore } from '../../harness/backup/support.ts';
+import { skip } from '../../harness/python/support.ts';
+import { runCommand } from '../../harness/support/command.ts';
+import { health } from '../../harness/support/http/client.ts';
+import type { Member } from '../../harness/support/nodes/local.ts';
+import { waitFor } from '../../harness/support/wait.ts';
 
 /**
  * Starts an application, backs it up twice, verifies the backup, and lets the application continue. Two

@@ -3,18 +3,6 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { prepareRestore, writeRestore } from '../../src/lib/backup/restore.ts';
-import { containsLog } from '../../src/lib/server/storage/directory.ts';
-import { openStorage } from '../../src/lib/server/storage/storage.ts';
-import { verifyDirectory } from '../../src/lib/server/storage/verify/verify.ts';
-import { clientOf } from '../../harness/sdk/client/support.ts';
-import { flipBit, indexPaths } from '../../harness/server/storage/sealed-support.ts';
-import { CommandRun, runCommand } from '../../harness/support/command.ts';
-import { SMALL_SEGMENTS } from '../../harness/support/disk/segment-files.ts';
-import { health, request } from '../../harness/support/http/client.ts';
-import { ConsumerAt, idsOf } from '../../harness/support/http/consumers.ts';
-import { processes } from '../../harness/support/nodes/processes.ts';
-import { programOf } from '../../harness/support/runtime.ts';
 import {
   appendBatches,
   backUp,
@@ -24,6 +12,18 @@ import {
   restore,
   runRestore,
 } from '../../harness/backup/support.ts';
+import { clientOf } from '../../harness/sdk/client/support.ts';
+import { flipBit, indexPaths } from '../../harness/server/storage/sealed-support.ts';
+import { CommandRun, runCommand } from '../../harness/support/command.ts';
+import { SMALL_SEGMENTS } from '../../harness/support/disk/segment-files.ts';
+import { health, request } from '../../harness/support/http/client.ts';
+import { ConsumerAt, idsOf } from '../../harness/support/http/consumers.ts';
+import { processes } from '../../harness/support/nodes/processes.ts';
+import { programOf } from '../../harness/support/runtime.ts';
+import { prepareRestore, writeRestore } from '../../src/lib/backup/restore.ts';
+import { containsLog } from '../../src/lib/server/storage/directory.ts';
+import { openStorage } from '../../src/lib/server/storage/storage.ts';
+import { verifyDirectory } from '../../src/lib/server/storage/verify/verify.ts';
 
 const FAULTY_DISK = new URL('faulty-disk.mjs', import.meta.url).href;
 const ignore = () => {};

@@ -1,16 +1,22 @@
 /** What an operator sees when a restored cluster rejects appends or workers, and the remedies of docs/operate/backups.md. */
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
-import { ReplicatedLogClient } from '../../src/client.ts';
-import { textOf } from '../../harness/manual/pages.ts';
-import { runCommand } from '../../harness/support/command.ts';
-import { append, health, messages, mustAppend, request } from '../../harness/support/http/client.ts';
-import { LOCAL, type Member, startCluster } from '../../harness/support/nodes/local.ts';
-import { TestCluster } from '../../harness/support/nodes/checked-cluster.ts';
-import { FAST, SHORT_ELECTION_TIMEOUT } from '../../harness/support/nodes/timeouts.ts';
-import { waitFor } from '../../harness/support/wait.ts';
 import { ELECTED, FIXED } from '../../harness/backup/busy-application.ts';
 import { appendBatches, backUp, newBackupPath, runRestore } from '../../harness/backup/support.ts';
+import { textOf } from '../../harness/manual/pages.ts';
+import { runCommand } from '../../harness/support/command.ts';
+import {
+  append,
+  health,
+  messages,
+  mustAppend,
+  request,
+} from '../../harness/support/http/client.ts';
+import { TestCluster } from '../../harness/support/nodes/checked-cluster.ts';
+import { LOCAL, type Member, startCluster } from '../../harness/support/nodes/local.ts';
+import { FAST, SHORT_ELECTION_TIMEOUT } from '../../harness/support/nodes/timeouts.ts';
+import { waitFor } from '../../harness/support/wait.ts';
+import { ReplicatedLogClient } from '../../src/client.ts';
 
 /** Starts no node. */
 function createCluster(t: TestContext, ids: readonly string[], settings = {}) {

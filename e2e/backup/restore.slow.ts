@@ -2,13 +2,6 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { ReplicatedLogClient } from '../../src/client.ts';
-import { runCommand } from '../../harness/support/command.ts';
-import { append, assertStatus, messages, mustAppend, request } from '../../harness/support/http/client.ts';
-import { ConsumerAt, idsOf, seqsOf } from '../../harness/support/http/consumers.ts';
-import { startCluster } from '../../harness/support/nodes/local.ts';
-import { processes } from '../../harness/support/nodes/processes.ts';
-import { waitFor } from '../../harness/support/wait.ts';
 import {
   appendBatches,
   assertRejected,
@@ -18,6 +11,19 @@ import {
   restore,
   startInterruptingProxy,
 } from '../../harness/backup/support.ts';
+import { runCommand } from '../../harness/support/command.ts';
+import {
+  append,
+  assertStatus,
+  messages,
+  mustAppend,
+  request,
+} from '../../harness/support/http/client.ts';
+import { ConsumerAt, idsOf, seqsOf } from '../../harness/support/http/consumers.ts';
+import { startCluster } from '../../harness/support/nodes/local.ts';
+import { processes } from '../../harness/support/nodes/processes.ts';
+import { waitFor } from '../../harness/support/wait.ts';
+import { ReplicatedLogClient } from '../../src/client.ts';
 
 const FIXED = ['master', 's1', 's2'];
 const ELECTED = ['a', 'b', 'c'];

@@ -1,8 +1,8 @@
 /** `replicated-log health` with slow nodes, short outages, and tokens that a node does not require. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { serve } from '../../harness/server/replication/serve.ts';
 import { missingHistory, RELEASES_TO_RUN } from '../../harness/releases/history.ts';
+import { serve } from '../../harness/server/replication/serve.ts';
 import { CommandRun, runCommand } from '../../harness/support/command.ts';
 import type { HasUrl } from '../../harness/support/http/client.ts';
 import { startMaster, startSecondary } from '../../harness/support/nodes/local.ts';

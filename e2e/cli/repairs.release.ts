@@ -4,9 +4,13 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
-import { createStuckConsumer, listStates, STUCK } from '../../harness/sdk/client/consume/stuck-consumer.ts';
-import { clientOf } from '../../harness/sdk/client/support.ts';
 import { noTerminal } from '../../harness/deploy/terminal.ts';
+import {
+  createStuckConsumer,
+  listStates,
+  STUCK,
+} from '../../harness/sdk/client/consume/stuck-consumer.ts';
+import { clientOf } from '../../harness/sdk/client/support.ts';
 import { CommandRun } from '../../harness/support/command.ts';
 import { isInDepth } from '../../harness/support/depth.ts';
 import { startMaster } from '../../harness/support/nodes/local.ts';

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { COMMANDS } from '../../src/lib/cli/main.ts';
 import { CommandRun, runCommand } from '../../harness/support/command.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
 import { Authority } from '../../harness/support/http/certificates.ts';
@@ -10,6 +9,7 @@ import { freePort } from '../../harness/support/nodes/port.ts';
 import { processes } from '../../harness/support/nodes/processes.ts';
 import { programOf } from '../../harness/support/runtime.ts';
 import { waitFor } from '../../harness/support/wait.ts';
+import { COMMANDS } from '../../src/lib/cli/main.ts';
 
 /** `DIRECTORY` stands for a new directory. */
 const CALLS = [

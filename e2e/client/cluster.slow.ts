@@ -2,6 +2,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { FaultyProxy } from '../../harness/chaos/clusters/proxy.ts';
+import {
+  clientOf,
+  collected,
+  RecordedTail,
+  seqsOf,
+  validateResponses,
+} from '../../harness/sdk/client/support.ts';
 import { setFaults } from '../../harness/support/http/client.ts';
 import {
   FAST,
@@ -12,7 +19,6 @@ import {
 } from '../../harness/support/nodes/local.ts';
 import { range } from '../../harness/support/range.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { clientOf, collected, RecordedTail, seqsOf, validateResponses } from '../../harness/sdk/client/support.ts';
 
 validateResponses();
 

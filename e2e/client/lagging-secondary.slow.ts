@@ -1,6 +1,7 @@
 /** Repeats the tests of reads, decisions and schedules with a lagging secondary first in `nodes`. */
-import { isInDepth } from '../../harness/support/depth.ts';
+
 import { useLaggingSecondary } from '../../harness/sdk/client/layouts.ts';
+import { isInDepth } from '../../harness/support/depth.ts';
 
 useLaggingSecondary();
 

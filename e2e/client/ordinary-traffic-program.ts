@@ -6,10 +6,10 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { limitConnections } from '../../harness/support/http/limit-connections.mjs';
 import { ReplicatedLogClient } from '../../src/client.ts';
 import { isProcessKeptAlive } from '../../src/lib/sdk/client/line-stream/process-alive.ts';
 import { RouteHealth } from '../../src/lib/sdk/client/line-stream/route-health.ts';
-import { limitConnections } from '../../harness/support/http/limit-connections.mjs';
 
 const [url = '', company = '', pool] = process.argv.slice(2);
 if (pool !== undefined) await limitConnections(1);

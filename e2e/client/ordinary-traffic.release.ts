@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { BulkStream } from '../../src/lib/sdk/client/line-stream/bulk-stream.ts';
+import { mockPauses, startWorker } from '../../harness/sdk/client/consume/support.ts';
+import { clientOf, disableStreamBackoff, seqsOf } from '../../harness/sdk/client/support.ts';
 import { CommandRun } from '../../harness/support/command.ts';
 import { messages } from '../../harness/support/http/client.ts';
 import { startProxy } from '../../harness/support/http/http-proxy.ts';
@@ -11,8 +12,7 @@ import { processes } from '../../harness/support/nodes/processes.ts';
 import { range } from '../../harness/support/range.ts';
 import { commandOf } from '../../harness/support/runtime.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { mockPauses, startWorker } from '../../harness/sdk/client/consume/support.ts';
-import { clientOf, disableStreamBackoff, seqsOf } from '../../harness/sdk/client/support.ts';
+import { BulkStream } from '../../src/lib/sdk/client/line-stream/bulk-stream.ts';
 
 const PROGRAM = fileURLToPath(new URL('ordinary-traffic-program.ts', import.meta.url));
 /** Longer than the idle times of both kinds of stream. */

@@ -4,12 +4,16 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { parseCall } from '../../src/lib/cli/command.ts';
-import { COMMANDS } from '../../src/lib/cli/main.ts';
-import { missingHistory, RELEASES_TO_RUN, releasedProgram } from '../../harness/releases/history.ts';
+import {
+  missingHistory,
+  RELEASES_TO_RUN,
+  releasedProgram,
+} from '../../harness/releases/history.ts';
 import { CommandRun, type Ended } from '../../harness/support/command.ts';
 import { startCluster } from '../../harness/support/nodes/local.ts';
 import { programOf } from '../../harness/support/runtime.ts';
+import { parseCall } from '../../src/lib/cli/command.ts';
+import { COMMANDS } from '../../src/lib/cli/main.ts';
 import { assertCompatible, type Broken } from './guard.ts';
 
 /** The invocations of a script, in order. */

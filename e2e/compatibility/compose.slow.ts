@@ -4,9 +4,14 @@
  */
 import { describe, it } from 'node:test';
 import { parse } from 'yaml';
-import { SETTINGS } from '../../src/lib/server/runtime/config/settings.ts';
 import { textOf } from '../../harness/manual/pages.ts';
-import { missingHistory, RELEASES, releasedPaths, releasedText } from '../../harness/releases/history.ts';
+import {
+  missingHistory,
+  RELEASES,
+  releasedPaths,
+  releasedText,
+} from '../../harness/releases/history.ts';
+import { SETTINGS } from '../../src/lib/server/runtime/config/settings.ts';
 import { configErrorsOf } from './config-errors.ts';
 import { assertCompatible, type Broken } from './guard.ts';
 

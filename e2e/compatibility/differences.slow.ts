@@ -1,8 +1,17 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { textOf } from '../../harness/manual/pages.ts';
-import { missingHistory, RELEASES, type Release, releasedPaths } from '../../harness/releases/history.ts';
-import { type Check, DIFFERENCES, type ExpectedFailure } from '../../harness/releases/differences.ts';
+import {
+  type Check,
+  DIFFERENCES,
+  type ExpectedFailure,
+} from '../../harness/releases/differences.ts';
+import {
+  missingHistory,
+  RELEASES,
+  type Release,
+  releasedPaths,
+} from '../../harness/releases/history.ts';
 import { type Broken, expectedOf, mismatches } from './guard.ts';
 
 it('the changelog or the upgrade guide mentions every difference that a user can notice', () => {

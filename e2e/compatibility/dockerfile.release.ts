@@ -9,11 +9,11 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join, posix } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { ServerProcess } from '../../src/lib/launcher/server-process.ts';
 import { ROOT, textOf } from '../../harness/manual/pages.ts';
 import { missingHistory, RELEASES, releasedText } from '../../harness/releases/history.ts';
 import { inherited } from '../../harness/support/runtime.ts';
 import { USER_ENV } from '../../harness/support/user-env.ts';
+import { ServerProcess } from '../../src/lib/launcher/server-process.ts';
 import { assertCompatible } from './guard.ts';
 
 /** The same folder for each image, because tsx caches compiled files by their path. */

@@ -6,6 +6,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { examplesOf } from '../../harness/manual/examples.ts';
 import { isRunnable, runPage } from '../../harness/manual/page-runner.ts';
 import { PAGES, textOf } from '../../harness/manual/pages.ts';
+import type { Check } from '../../harness/releases/differences.ts';
 import {
   isAllReleases,
   missingHistory,
@@ -15,7 +16,6 @@ import {
   releasedPaths,
   releasedText,
 } from '../../harness/releases/history.ts';
-import type { Check } from '../../harness/releases/differences.ts';
 import { assertCompatible, reportFlaky } from './guard.ts';
 
 /** Fields that programs cannot rely on: ids, which differ in each run, and free text. */

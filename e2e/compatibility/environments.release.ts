@@ -12,7 +12,6 @@ import { join } from 'node:path';
 import { buffer, text } from 'node:stream/consumers';
 import { before, describe, it, type TestContext } from 'node:test';
 import { build } from 'esbuild';
-import type { Receipt } from '../../src/client.ts';
 import { ROOT } from '../../harness/manual/pages.ts';
 import { openNode } from '../../harness/platforms/platforms.ts';
 import { releasedFolder } from '../../harness/releases/history.ts';
@@ -21,6 +20,7 @@ import { startProxy } from '../../harness/support/http/http-proxy.ts';
 import { startRecovered } from '../../harness/support/nodes/local.ts';
 import { OldRelease } from '../../harness/support/nodes/old-release.ts';
 import { DEADLINE_MS } from '../../harness/support/wait.ts';
+import type { Receipt } from '../../src/client.ts';
 
 const { options } = await import(new URL('../../harness/support/bundle.mjs', import.meta.url).href);
 

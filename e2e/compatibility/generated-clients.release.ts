@@ -11,9 +11,9 @@ import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { parse } from 'yaml';
 import { ROOT, textOf } from '../../harness/manual/pages.ts';
+import { compile } from '../../harness/releases/compiler.ts';
 import { missingHistory, RELEASES, releasedText } from '../../harness/releases/history.ts';
 import { startCluster } from '../../harness/support/nodes/local.ts';
-import { compile } from '../../harness/releases/compiler.ts';
 import { assertCompatible } from './guard.ts';
 import { type OpenApiNode, resolved } from './requests.ts';
 

@@ -1,8 +1,12 @@
 /** Compares the failures that a check finds with those that `differences.ts` expects. */
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
+import {
+  type Check,
+  DIFFERENCES,
+  type ExpectedFailure,
+} from '../../harness/releases/differences.ts';
 import type { Release } from '../../harness/releases/history.ts';
-import { type Check, DIFFERENCES, type ExpectedFailure } from '../../harness/releases/differences.ts';
 
 /** Something that worked in a release and fails with the current version. */
 export interface Broken {

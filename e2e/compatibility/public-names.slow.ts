@@ -1,6 +1,6 @@
 /**
  * The names that a program finds at run time still exist: those of `examples/log.py` with their
- * signatures, and the exports of each entry point with their members. `types.slow.test.ts` sees only
+ * signatures, and the exports of each entry point with their members. `types.slow.ts` sees only
  * declarations.
  */
 import assert from 'node:assert/strict';
@@ -8,15 +8,20 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { ROOT, textOf } from '../../harness/manual/pages.ts';
+import { PYTHON, skip } from '../../harness/python/support.ts';
+import {
+  missingHistory,
+  RELEASES,
+  releasedPaths,
+  releasedText,
+} from '../../harness/releases/history.ts';
+import { importLibraries, type Libraries } from '../../harness/releases/libraries.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
 import * as client from '../../src/client.ts';
 import * as events from '../../src/events.ts';
 import * as postgres from '../../src/postgres.ts';
 import * as testing from '../../src/testing.ts';
-import { PYTHON, skip } from '../../harness/python/support.ts';
-import { ROOT, textOf } from '../../harness/manual/pages.ts';
-import { missingHistory, RELEASES, releasedPaths, releasedText } from '../../harness/releases/history.ts';
-import { importLibraries, type Libraries } from '../../harness/releases/libraries.ts';
-import { newDirectory } from '../../harness/support/directory.ts';
 import { assertCompatible, type Broken } from './guard.ts';
 
 const MODULE = 'examples/log.py';

@@ -5,7 +5,11 @@
  */
 import type { TestContext } from 'node:test';
 import { append, health, request } from '../../harness/support/http/client.ts';
-import { type LogLine, type NodeProcess, PROCESSES } from '../../harness/support/nodes/node-process.ts';
+import {
+  type LogLine,
+  type NodeProcess,
+  PROCESSES,
+} from '../../harness/support/nodes/node-process.ts';
 import type { OldRelease } from '../../harness/support/nodes/old-release.ts';
 import { isClusterHealthy, type Member, processes } from '../../harness/support/nodes/processes.ts';
 import { waitFor } from '../../harness/support/wait.ts';

@@ -7,11 +7,16 @@ import { spawnSync } from 'node:child_process';
 import { tmpdir } from 'node:os';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { nodeHelp } from '../../src/lib/server/runtime/config/help/variables.ts';
-import { missingHistory, RELEASES, RELEASES_TO_RUN, releasedProgram } from '../../harness/releases/history.ts';
+import {
+  missingHistory,
+  RELEASES,
+  RELEASES_TO_RUN,
+  releasedProgram,
+} from '../../harness/releases/history.ts';
 import { request } from '../../harness/support/http/client.ts';
 import { startSecondary } from '../../harness/support/nodes/local.ts';
 import { OldRelease } from '../../harness/support/nodes/old-release.ts';
+import { nodeHelp } from '../../src/lib/server/runtime/config/help/variables.ts';
 import { configErrorsOf } from './config-errors.ts';
 import { assertCompatible, type Broken } from './guard.ts';
 

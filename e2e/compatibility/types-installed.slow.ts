@@ -7,8 +7,8 @@ import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { ROOT, textOf } from '../../harness/manual/pages.ts';
-import { newDirectory } from '../../harness/support/directory.ts';
 import { compile } from '../../harness/releases/compiler.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
 import { ts } from './declarations.ts';
 import { type Callable, ENTRY_POINTS, listCallables } from './fakes.ts';
 

@@ -4,9 +4,9 @@ import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'no
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { ROOT } from '../../harness/manual/pages.ts';
+import { compile, type Failure } from '../../harness/releases/compiler.ts';
 import { extract, missingHistory, RELEASES, type Release } from '../../harness/releases/history.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
-import { compile, type Failure } from '../../harness/releases/compiler.ts';
 import { programsFor } from './declarations.ts';
 import { type Callable, ENTRY_POINTS, formatFake, formatWrapper, listCallables } from './fakes.ts';
 import { assertCompatible, type Broken } from './guard.ts';

@@ -1,11 +1,11 @@
 /** Released clients match these parts of a node's messages, so they must not be reworded. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { describeDifferentLogs } from '../../src/lib/server/core/log-mismatch.ts';
 import { NodeHarness } from '../../harness/server/core/node-harness.ts';
 import { assertStatus, post, request } from '../../harness/support/http/client.ts';
 import { ConsumerAt } from '../../harness/support/http/consumers.ts';
 import { startCluster } from '../../harness/support/nodes/local.ts';
+import { describeDifferentLogs } from '../../src/lib/server/core/log-mismatch.ts';
 
 describe('the Python client and the command of 0.5.0 find "log-mismatch: " at the start of', () => {
   it('the reason of a node whose cluster has a different log', () => {

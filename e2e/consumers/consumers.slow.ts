@@ -17,7 +17,12 @@ import {
   untilHealth,
 } from '../../harness/support/http/client.ts';
 import { ConsumerAt, idsOf, LONG_POLL, seqsOf } from '../../harness/support/http/consumers.ts';
-import { kill, startElected, startMaster, startSecondary } from '../../harness/support/nodes/local.ts';
+import {
+  kill,
+  startElected,
+  startMaster,
+  startSecondary,
+} from '../../harness/support/nodes/local.ts';
 import { OldRelease } from '../../harness/support/nodes/old-release.ts';
 import { freePort } from '../../harness/support/nodes/port.ts';
 import { type Member, processes } from '../../harness/support/nodes/processes.ts';

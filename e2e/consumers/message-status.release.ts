@@ -1,7 +1,12 @@
 /** The status of a message on a cluster: with a secondary that lags, without a majority, and after a failover. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { assertStatus, type HasUrl, mustAppend, setFaults } from '../../harness/support/http/client.ts';
+import {
+  assertStatus,
+  type HasUrl,
+  mustAppend,
+  setFaults,
+} from '../../harness/support/http/client.ts';
 import { ConsumerAt, idsOf } from '../../harness/support/http/consumers.ts';
 import { newDiskCluster, startCluster, startElected } from '../../harness/support/nodes/local.ts';
 import { waitFor } from '../../harness/support/wait.ts';

@@ -4,7 +4,12 @@ import * as fs from 'node:fs';
 import { describe, it } from 'node:test';
 import { missingHistory } from '../../harness/releases/history.ts';
 import { assertStatus, mustAppend } from '../../harness/support/http/client.ts';
-import { ConsumerAt, type Delivery, idsOf, LONG_POLL } from '../../harness/support/http/consumers.ts';
+import {
+  ConsumerAt,
+  type Delivery,
+  idsOf,
+  LONG_POLL,
+} from '../../harness/support/http/consumers.ts';
 import { type Member, newDiskCluster, startElected } from '../../harness/support/nodes/local.ts';
 import { OldRelease } from '../../harness/support/nodes/old-release.ts';
 import { type Member as ProcessMember, processes } from '../../harness/support/nodes/processes.ts';

@@ -4,13 +4,6 @@ import { once } from 'node:events';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { createInterface } from 'node:readline';
 import { describe, it, type TestContext } from 'node:test';
-import { PULL_LINE_BYTES_MAX } from '../../src/lib/protocol/consumers/pull-stream.ts';
-import {
-  PULL_LINES_MAX,
-  PULL_OFFER_BYTES_MAX,
-  PULL_RESULT_BYTES_MAX,
-} from '../../src/lib/server/api/limits.ts';
-import { memoryBudget, sizeMemoryBudget } from '../../src/lib/server/http/memory-budget.ts';
 import {
   assertStatus,
   type HasUrl,
@@ -24,6 +17,13 @@ import { startCluster, startMembers } from '../../harness/support/nodes/local.ts
 import { processes } from '../../harness/support/nodes/processes.ts';
 import { range } from '../../harness/support/range.ts';
 import { waitFor } from '../../harness/support/wait.ts';
+import { PULL_LINE_BYTES_MAX } from '../../src/lib/protocol/consumers/pull-stream.ts';
+import {
+  PULL_LINES_MAX,
+  PULL_OFFER_BYTES_MAX,
+  PULL_RESULT_BYTES_MAX,
+} from '../../src/lib/server/api/limits.ts';
+import { memoryBudget, sizeMemoryBudget } from '../../src/lib/server/http/memory-budget.ts';
 
 const NDJSON = { 'content-type': 'application/x-ndjson' };
 const OFFER = ['pull-stream', '1'];

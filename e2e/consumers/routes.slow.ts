@@ -2,8 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { CONSUMERS_MAX, DEAD_MAX } from '../../src/lib/protocol/consumers/limits.ts';
-import { memoryBudget, sizeMemoryBudget } from '../../src/lib/server/http/memory-budget.ts';
+import { TABLE } from '../../harness/server/consumers/consumer-table.ts';
 import {
   append,
   assertStatus,
@@ -27,7 +26,8 @@ import {
 } from '../../harness/support/nodes/local.ts';
 import { freePort } from '../../harness/support/nodes/port.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { TABLE } from '../../harness/server/consumers/consumer-table.ts';
+import { CONSUMERS_MAX, DEAD_MAX } from '../../src/lib/protocol/consumers/limits.ts';
+import { memoryBudget, sizeMemoryBudget } from '../../src/lib/server/http/memory-budget.ts';
 
 const JSON_TYPE = { 'content-type': 'application/json' };
 

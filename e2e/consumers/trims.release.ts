@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { describe, it } from 'node:test';
-import { ReplicatedLogClient } from '../../src/client.ts';
 import { runCommand } from '../../harness/support/command.ts';
 import { type HasUrl, mustAppend, post, request } from '../../harness/support/http/client.ts';
 import { ConsumerAt, idsOf, seqsOf } from '../../harness/support/http/consumers.ts';
 import { startCluster } from '../../harness/support/nodes/local.ts';
 import { processes } from '../../harness/support/nodes/processes.ts';
 import { waitFor } from '../../harness/support/wait.ts';
+import { ReplicatedLogClient } from '../../src/client.ts';
 
 const MESSAGES = ['a', 'b', 'c'];
 /** Only the members with the first timeout campaign. */

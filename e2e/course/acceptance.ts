@@ -12,13 +12,13 @@ import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ReplicatedLogClient } from '../../src/client.ts';
 import { compose } from '../../harness/chaos/clusters/engine.ts';
 import { dockerIfAvailable } from '../../harness/failover/check.ts';
-import { PROCESSES } from '../../harness/support/nodes/node-process.ts';
 import { TestCluster } from '../../harness/support/nodes/checked-cluster.ts';
+import { PROCESSES } from '../../harness/support/nodes/node-process.ts';
 import { choiceIn } from '../../harness/support/settings.ts';
 import { waitFor } from '../../harness/support/wait.ts';
+import { ReplicatedLogClient } from '../../src/client.ts';
 
 type Name = 'master' | 's1' | 's2';
 

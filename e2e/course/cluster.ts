@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
-import { ServerProcess } from '../../src/lib/launcher/server-process.ts';
 import { type Environment, NodeProcess } from '../../harness/support/nodes/node-process.ts';
 import { freePorts } from '../../harness/support/nodes/port.ts';
 import { FAST } from '../../harness/support/nodes/timeouts.ts';
@@ -11,6 +10,7 @@ import { urlAt } from '../../harness/support/nodes/transport.ts';
 import { commandOf, inherited } from '../../harness/support/runtime.ts';
 import { NEVER_MS } from '../../harness/support/time.ts';
 import { explainWith, waitFor } from '../../harness/support/wait.ts';
+import { ServerProcess } from '../../src/lib/launcher/server-process.ts';
 
 export interface Implementation {
   readonly name: string;

@@ -10,9 +10,9 @@ import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
+import { Checkout, TOKEN } from '../../harness/deploy/checkout.ts';
 import { freePorts } from '../../harness/support/nodes/port.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { Checkout, TOKEN } from '../../harness/deploy/checkout.ts';
 
 const NODES = ['master', 's1', 's2'] as const;
 const MEMBERS = ['a', 'b', 'c'] as const;

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { freePorts } from '../../harness/support/nodes/port.ts';
 import { Checkout } from '../../harness/deploy/checkout.ts';
+import { freePorts } from '../../harness/support/nodes/port.ts';
 import { assertStartedFromCache } from './compile-cache.ts';
 
 const noTypeScript = !Reflect.get(process.features, 'typescript') && 'needs Node 22.18 or later';

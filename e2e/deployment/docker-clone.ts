@@ -5,10 +5,10 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { ReplicatedLogClient } from '../../src/client.ts';
+import { noTerminal, runInTerminal } from '../../harness/deploy/terminal.ts';
 import { freePorts } from '../../harness/support/nodes/port.ts';
 import { DEADLINE_MS, waitFor } from '../../harness/support/wait.ts';
-import { noTerminal, runInTerminal } from '../../harness/deploy/terminal.ts';
+import { ReplicatedLogClient } from '../../src/client.ts';
 
 const hasEngine = spawnSync('docker', ['info']).status === 0;
 export const skip = hasEngine ? noTerminal : 'Docker is not available';

@@ -4,12 +4,12 @@ import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { ReplicatedLogClient } from '../../src/client.ts';
-import { readSection } from '../../harness/manual/pages.ts';
-import { findCommands } from '../../harness/deploy/kubernetes-manual.ts';
 import { backUp } from '../../harness/backup/support.ts';
+import { findCommands } from '../../harness/deploy/kubernetes-manual.ts';
+import { readSection } from '../../harness/manual/pages.ts';
 import { freePorts } from '../../harness/support/nodes/port.ts';
 import { DEADLINE_MS, waitFor } from '../../harness/support/wait.ts';
+import { ReplicatedLogClient } from '../../src/client.ts';
 import {
   appendAndRead,
   clone,

@@ -1,4 +1,4 @@
-/** The Docker demo as users start it. `docker-variants.release.test.ts` has the less common ways. */
+/** The Docker demo as users start it. `docker-variants.release.ts` has the less common ways. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import * as fs from 'node:fs';

@@ -8,7 +8,6 @@ import * as fs from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { COMMANDS } from '../../src/lib/cli/main.ts';
 import { ROOT, textOf } from '../../harness/manual/pages.ts';
 import { listen } from '../../harness/server/http/listen.ts';
 import { serveSecondary } from '../../harness/server/replication/secondary-server.ts';
@@ -19,6 +18,7 @@ import { assertStatus, request } from '../../harness/support/http/client.ts';
 import { startMaster, startSecondary } from '../../harness/support/nodes/local.ts';
 import { freePorts } from '../../harness/support/nodes/port.ts';
 import { waitFor } from '../../harness/support/wait.ts';
+import { COMMANDS } from '../../src/lib/cli/main.ts';
 
 describe('the image', () => {
   it('is labelled with its version, commit and repository URL, without credentials', (t) => {

@@ -8,14 +8,23 @@ import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { describe, it, type TestContext } from 'node:test';
 import { parse } from 'yaml';
+import {
+  deploy,
+  environmentOf,
+  FIXED_MASTER,
+  withoutKustomize,
+} from '../../harness/deploy/kustomization.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
-import { damageEntry, indexedSegments, SMALL_SEGMENTS } from '../../harness/support/disk/segment-files.ts';
+import {
+  damageEntry,
+  indexedSegments,
+  SMALL_SEGMENTS,
+} from '../../harness/support/disk/segment-files.ts';
 import { Authority } from '../../harness/support/http/certificates.ts';
 import { kill, NodeProcess } from '../../harness/support/nodes/node-process.ts';
 import { freePorts } from '../../harness/support/nodes/port.ts';
 import { FAST } from '../../harness/support/nodes/timeouts.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { deploy, environmentOf, FIXED_MASTER, withoutKustomize } from '../../harness/deploy/kustomization.ts';
 
 type Settings = Record<string, string>;
 

@@ -4,11 +4,11 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { pathToFileURL } from 'node:url';
+import { Checkout } from '../../harness/deploy/checkout.ts';
 import { AS_MACOS } from '../../harness/platforms/platforms.ts';
 import { CommandRun } from '../../harness/support/command.ts';
 import { freePort } from '../../harness/support/nodes/port.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { Checkout } from '../../harness/deploy/checkout.ts';
 
 describe('make down', () => {
   for (const [name, env] of [

@@ -1,12 +1,12 @@
 /** A forced recovery keeps the log id, and gives the seqs of committed events to other messages. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { clientOf } from '../../harness/sdk/client/support.ts';
+import { change, charge, openWallets } from '../../harness/sdk/entities/support.ts';
 import { post } from '../../harness/support/http/client.ts';
 import { startElected } from '../../harness/support/nodes/local.ts';
 import { SHORT_ELECTION_TIMEOUT } from '../../harness/support/nodes/timeouts.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { clientOf } from '../../harness/sdk/client/support.ts';
-import { change, charge, openWallets } from '../../harness/sdk/entities/support.ts';
 
 it('no cached state survives an accepted loss, whether the log is shorter, as long or longer', async (t) => {
   const [members, master, inSync, survivor] = await startElected(t, SHORT_ELECTION_TIMEOUT);

@@ -1,11 +1,11 @@
 /** Commands beside other clients that keep their entities busy. */
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
-import { Streak } from '../../src/lib/sdk/events/entities/streak.ts';
-import { range } from '../../harness/support/range.ts';
-import { DEADLINE_MS, waitFor } from '../../harness/support/wait.ts';
 import { clientOf } from '../../harness/sdk/client/support.ts';
 import { change, charge, move, openWallets, setUp } from '../../harness/sdk/entities/support.ts';
+import { range } from '../../harness/support/range.ts';
+import { DEADLINE_MS, waitFor } from '../../harness/support/wait.ts';
+import { Streak } from '../../src/lib/sdk/events/entities/streak.ts';
 
 it('decideAcross finishes while two other clients append to its entities back to back', async (t) => {
   const { nodes, log, wallets } = await setUp(t);

@@ -4,8 +4,8 @@
 import assert from 'node:assert/strict';
 
 import { describe, it } from 'node:test';
-import { isInDepth } from '../../harness/support/depth.ts';
 import { casesOf, PROPERTIES } from '../../harness/fuzz/all.ts';
+import { isInDepth } from '../../harness/support/depth.ts';
 
 const RUNS = isInDepth ? 2000 : 500;
 const DEFAULT_SEED = 1;

@@ -1,10 +1,10 @@
 /** `READ_TOKEN` and `APPEND_TOKEN`. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { readMasterConfig } from '../../src/lib/server/runtime/config/config.ts';
 import { problemsOf } from '../../harness/server/runtime/config/problems.ts';
 import { request } from '../../harness/support/http/client.ts';
 import { startMembers } from '../../harness/support/nodes/local.ts';
+import { readMasterConfig } from '../../src/lib/server/runtime/config/config.ts';
 
 const TOKENS = { READ_TOKEN: 'read', APPEND_TOKEN: 'append', API_TOKEN: 'api' };
 const BY_RIGHTS = ['read', 'append', 'api'];

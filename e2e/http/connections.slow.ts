@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { TCP_KEEP_ALIVE_MS } from '../../src/lib/server/http/limits.ts';
 import { health } from '../../harness/support/http/client.ts';
 import { openRaw, rawAppend } from '../../harness/support/http/raw.ts';
 import { startDegraded, startMaster } from '../../harness/support/nodes/local.ts';
 import { isBun } from '../../harness/support/runtime.ts';
 import { waitFor } from '../../harness/support/wait.ts';
+import { TCP_KEEP_ALIVE_MS } from '../../src/lib/server/http/limits.ts';
 
 /** A connection's TCP timer from /proc/net/tcp: its kind (2: keep-alive) and the remaining ms. */
 function timerOf(localPort: number, remotePort: number): { kind: number; leftMs: number } | null {

@@ -4,7 +4,13 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { isInDepth } from '../../harness/support/depth.ts';
-import { append, health, messages, mustAppend, request } from '../../harness/support/http/client.ts';
+import {
+  append,
+  health,
+  messages,
+  mustAppend,
+  request,
+} from '../../harness/support/http/client.ts';
 import { openRaw, type RawConnection, rawAppend } from '../../harness/support/http/raw.ts';
 import { freePort } from '../../harness/support/nodes/port.ts';
 import { type NodeProcess, processes } from '../../harness/support/nodes/processes.ts';

@@ -1,7 +1,13 @@
 /** Tokens and messages never appear in logs, in `/health` or in error responses, whatever fails. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { append, messages, mustAppend, replicate, request } from '../../harness/support/http/client.ts';
+import {
+  append,
+  messages,
+  mustAppend,
+  replicate,
+  request,
+} from '../../harness/support/http/client.ts';
 import { FakeSecondary } from '../../harness/support/http/fake-secondary.ts';
 import { FAST, NodeProcess, processes } from '../../harness/support/nodes/processes.ts';
 import { waitFor } from '../../harness/support/wait.ts';

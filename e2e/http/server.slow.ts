@@ -3,6 +3,10 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
+import { listen } from '../../harness/server/http/listen.ts';
+import { serveSecondary } from '../../harness/server/replication/secondary-server.ts';
+import { openRaw, type RawConnection } from '../../harness/support/http/raw.ts';
+import { DEADLINE_MS, waitFor } from '../../harness/support/wait.ts';
 import { FRAME_LINE_BYTES_MAX } from '../../src/lib/protocol/limits.ts';
 import type { NodePort } from '../../src/lib/server/api/ports.ts';
 import { listRoute } from '../../src/lib/server/api/read/messages.ts';
@@ -27,10 +31,6 @@ import {
 } from '../../src/lib/server/http/limits.ts';
 import { FRAME_LINE_STALL_MS } from '../../src/lib/server/replication/limits.ts';
 import { Logger } from '../../src/lib/server/runtime/logging/logger.ts';
-import { openRaw, type RawConnection } from '../../harness/support/http/raw.ts';
-import { DEADLINE_MS, waitFor } from '../../harness/support/wait.ts';
-import { serveSecondary } from '../../harness/server/replication/secondary-server.ts';
-import { listen } from '../../harness/server/http/listen.ts';
 
 const realSetTimeout = setTimeout;
 const logger = new Logger('n', 'error', 'json', (line) => assert.fail(line));

@@ -1,15 +1,15 @@
-/** Runs the excerpts of docs/build/jobs.md. `commands.slow.test.ts` runs its program and its commands. */
+/** Runs the excerpts of docs/build/jobs.md. `commands.slow.ts` runs its program and its commands. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { Cron } from 'croner';
 import { z } from 'zod';
-import { type EventEntry, EventLog, event } from '../../src/events.ts';
+import { findExcerpt, runCode } from '../../harness/manual/excerpts.ts';
+import { readSection } from '../../harness/manual/pages.ts';
 import { clientOf } from '../../harness/sdk/client/support.ts';
 import { consumerOf } from '../../harness/server/consumers/consumer-harness.ts';
 import { startMaster } from '../../harness/support/nodes/local.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { findExcerpt, runCode } from '../../harness/manual/excerpts.ts';
-import { readSection } from '../../harness/manual/pages.ts';
+import { type EventEntry, EventLog, event } from '../../src/events.ts';
 
 const QUEUE = { tags: ['to:hooks'], orderBy: 'tenant:' };
 const Invoice = z.object({ tenant: z.string(), invoice: z.string() });

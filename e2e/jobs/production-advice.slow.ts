@@ -1,13 +1,13 @@
 /** Checks the manual's advice for workers in production. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { ReplicatedLogClient } from '../../src/client.ts';
-import { EventLog, event } from '../../src/events.ts';
-import { QUEUE, setUpJob } from './events/final-failure-support.ts';
+import { findExcerpt, runCode } from '../../harness/manual/excerpts.ts';
 import { clientOf } from '../../harness/sdk/client/support.ts';
 import { startMaster } from '../../harness/support/nodes/local.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { findExcerpt, runCode } from '../../harness/manual/excerpts.ts';
+import { ReplicatedLogClient } from '../../src/client.ts';
+import { EventLog, event } from '../../src/events.ts';
+import { QUEUE, setUpJob } from './events/final-failure-support.ts';
 
 it("the production page's idle worker reports an outage to its logger", async (t) => {
   const master = await startMaster(t, []);

@@ -1,4 +1,4 @@
-/** The application of jobs.release.test.ts. Its version 2 adds a job type. It prints a line at each start of a handler. */
+/** The application of rolling-deploys.release.ts. Its version 2 adds a job type. It prints a line at each start of a handler. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ReplicatedLogClient } from 'replicated-log';
 import { EventLog, event } from 'replicated-log/events';

@@ -3,13 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { describe, it, type TestContext } from 'node:test';
 import { parseAllDocuments } from 'yaml';
-import { ROOT, textOf } from '../../harness/manual/pages.ts';
 import { waitUntilReady } from '../../harness/backup/busy-application.ts';
-import { CommandRun } from '../../harness/support/command.ts';
-import { newDirectory } from '../../harness/support/directory.ts';
-import { health, messages, mustAppend } from '../../harness/support/http/client.ts';
-import { newMembers, startMembers } from '../../harness/support/nodes/local.ts';
-import { programOf } from '../../harness/support/runtime.ts';
 import {
   containersOf,
   deploy,
@@ -19,6 +13,12 @@ import {
   selects,
   withoutKustomize,
 } from '../../harness/deploy/kustomization.ts';
+import { ROOT, textOf } from '../../harness/manual/pages.ts';
+import { CommandRun } from '../../harness/support/command.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
+import { health, messages, mustAppend } from '../../harness/support/http/client.ts';
+import { newMembers, startMembers } from '../../harness/support/nodes/local.ts';
+import { programOf } from '../../harness/support/runtime.ts';
 import { checkFields, checkValues } from './schemas.ts';
 
 /** Replaces `$(NAME)`, as the kubelet does. */

@@ -4,8 +4,13 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import {
+  containersOf,
+  deploy,
+  environmentOf,
+  withoutKustomize,
+} from '../../harness/deploy/kustomization.ts';
 import { readMemberConfig } from '../../src/lib/server/runtime/config/member-config.ts';
-import { containersOf, deploy, environmentOf, withoutKustomize } from '../../harness/deploy/kustomization.ts';
 
 describe('deploy/kubernetes/failover', { skip: withoutKustomize }, () => {
   const { all, named, finds } = deploy('deploy/kubernetes/failover');

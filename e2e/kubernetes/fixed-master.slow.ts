@@ -5,12 +5,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
-  readMasterConfig,
-  readSecondaryConfig,
-} from '../../src/lib/server/runtime/config/config.ts';
-import { readMemberConfig } from '../../src/lib/server/runtime/config/member-config.ts';
-import { Authority } from '../../harness/support/http/certificates.ts';
-import {
   containersOf,
   deploy,
   environmentOf,
@@ -18,6 +12,12 @@ import {
   type Resource,
   withoutKustomize,
 } from '../../harness/deploy/kustomization.ts';
+import { Authority } from '../../harness/support/http/certificates.ts';
+import {
+  readMasterConfig,
+  readSecondaryConfig,
+} from '../../src/lib/server/runtime/config/config.ts';
+import { readMemberConfig } from '../../src/lib/server/runtime/config/member-config.ts';
 
 for (const [name, edit] of Object.entries(FIXED_MASTER)) {
   describe(`deploy/kubernetes, ${name}`, { skip: withoutKustomize }, () => {

@@ -3,9 +3,9 @@
  */
 import assert from 'node:assert/strict';
 import { symlinkSync, writeFileSync } from 'node:fs';
-import { compile } from '../../harness/releases/compiler.ts';
-import { ROOT } from '../../harness/manual/pages.ts';
 import { newFolder, type Resource } from '../../harness/deploy/kustomization.ts';
+import { ROOT } from '../../harness/manual/pages.ts';
+import { compile } from '../../harness/releases/compiler.ts';
 
 export async function checkValues(resources: readonly Resource[]): Promise<void> {
   for (const resource of resources) {

@@ -6,7 +6,6 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { extract, missingHistory, RELEASED, RELEASES } from '../../harness/releases/history.ts';
 import {
   containersOf,
   deploy,
@@ -16,6 +15,7 @@ import {
   selects,
   withoutKustomize,
 } from '../../harness/deploy/kustomization.ts';
+import { extract, missingHistory, RELEASED, RELEASES } from '../../harness/releases/history.ts';
 
 /** The resources that the folder builds in this release. */
 function builtBy(release: string, folder: string): Resource[] {

@@ -4,12 +4,12 @@
  */
 
 import { describe, it } from 'node:test';
-import { isInDepth } from '../../harness/support/depth.ts';
-import { DEADLINE_MS } from '../../harness/support/wait.ts';
 import { examplesOf } from '../../harness/manual/examples.ts';
 import type { ShellName } from '../../harness/manual/interactive-shell.ts';
 import { isRunnable, runPage } from '../../harness/manual/page-runner.ts';
 import { PAGES, textOf } from '../../harness/manual/pages.ts';
+import { isInDepth } from '../../harness/support/depth.ts';
+import { DEADLINE_MS } from '../../harness/support/wait.ts';
 
 /**
  * The pages that users paste from most run in zsh, which is the strictest shell about pasted text.

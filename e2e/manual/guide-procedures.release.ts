@@ -1,7 +1,6 @@
 /** Follows the procedures of docs/build/guide.md, and a change of the filter, on a busy application, with the commands in their text. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { PermanentError, ReplicatedLogClient } from '../../src/client.ts';
 import {
   BusyApplication,
   CONSUMER,
@@ -10,10 +9,11 @@ import {
   TYPES,
 } from '../../harness/backup/busy-application.ts';
 import { newBackupPath } from '../../harness/backup/support.ts';
+import { readSection } from '../../harness/manual/pages.ts';
 import { runCommand } from '../../harness/support/command.ts';
 import { startCluster } from '../../harness/support/nodes/local.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { readSection } from '../../harness/manual/pages.ts';
+import { PermanentError, ReplicatedLogClient } from '../../src/client.ts';
 
 const GUIDE = 'docs/build/guide.md';
 /** The order that the guide's commands name. */

@@ -1,16 +1,16 @@
 /** Runs the manual's programs with a lagging secondary first in `nodes`. Their output must not change. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { EventLog, event } from '../../src/events.ts';
+import { type Example, examplesOf } from '../../harness/manual/examples.ts';
+import { findExcerpt, runCode } from '../../harness/manual/excerpts.ts';
+import { runPage } from '../../harness/manual/page-runner.ts';
+import { PAGES, ROOT, textOf } from '../../harness/manual/pages.ts';
 import { clientOf } from '../../harness/sdk/client/support.ts';
 import { CommandRun } from '../../harness/support/command.ts';
 import { isInDepth } from '../../harness/support/depth.ts';
 import { setFaults } from '../../harness/support/http/client.ts';
 import { startElected } from '../../harness/support/nodes/local.ts';
-import { type Example, examplesOf } from '../../harness/manual/examples.ts';
-import { findExcerpt, runCode } from '../../harness/manual/excerpts.ts';
-import { runPage } from '../../harness/manual/page-runner.ts';
-import { PAGES, ROOT, textOf } from '../../harness/manual/pages.ts';
+import { EventLog, event } from '../../src/events.ts';
 
 /** The other pages run only in depth. */
 const GATE_PAGES = ['docs/build/events.md'];

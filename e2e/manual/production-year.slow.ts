@@ -11,16 +11,21 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ReplicatedLogClient } from '../../src/client.ts';
 import { AlertRecorder } from '../../harness/deploy/alert-recorder.ts';
 import { withoutPromtool } from '../../harness/deploy/promtool.ts';
 import { copyProject } from '../../harness/deploy/tarball.ts';
+import { ROOT, readSection } from '../../harness/manual/pages.ts';
+import {
+  findBlock,
+  growToThree,
+  Machine,
+  SERVICE_MS_MAX,
+} from '../../harness/manual/production-machine.ts';
 import { CommandRun } from '../../harness/support/command.ts';
 import { skipWithoutPostgres, startPostgres } from '../../harness/support/postgres.ts';
 import { range } from '../../harness/support/range.ts';
 import { DEADLINE_MS, explainWith, waitFor } from '../../harness/support/wait.ts';
-import { ROOT, readSection } from '../../harness/manual/pages.ts';
-import { findBlock, growToThree, Machine, SERVICE_MS_MAX } from '../../harness/manual/production-machine.ts';
+import { ReplicatedLogClient } from '../../src/client.ts';
 import { SteppedClock } from './stepped-clock.mjs';
 
 const PERIODS = 12;

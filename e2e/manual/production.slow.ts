@@ -1,12 +1,12 @@
-/** Follows docs/operate/production.md with the tarball. `production-year.slow.test.ts` adds an application. */
+/** Follows docs/operate/production.md with the tarball. `production-year.slow.ts` adds an application. */
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { waitFor } from '../../harness/support/wait.ts';
 import { findBlock, growToThree, Machine, PAGE } from '../../harness/manual/production-machine.ts';
+import { waitFor } from '../../harness/support/wait.ts';
 
 const WAY_OUT =
   /delete the file `(\w+)` in its DATA_DIR.*only itself in MEMBERS.*JOIN.*members add/;

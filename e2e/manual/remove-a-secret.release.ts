@@ -4,15 +4,15 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { PermanentError, ReplicatedLogClient } from '../../src/client.ts';
+import { examplesOf } from '../../harness/manual/examples.ts';
+import { readSection } from '../../harness/manual/pages.ts';
 import { CommandRun, runCommand } from '../../harness/support/command.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
 import { freePorts } from '../../harness/support/nodes/port.ts';
 import { type Members, processes } from '../../harness/support/nodes/processes.ts';
 import { programOf } from '../../harness/support/runtime.ts';
 import { DEADLINE_MS, waitFor } from '../../harness/support/wait.ts';
-import { examplesOf } from '../../harness/manual/examples.ts';
-import { readSection } from '../../harness/manual/pages.ts';
+import { PermanentError, ReplicatedLogClient } from '../../src/client.ts';
 
 const SECRET = 'sk-live-Zq7hunter2';
 const OPTIONS = { timeout: 3 * DEADLINE_MS };

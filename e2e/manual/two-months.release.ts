@@ -4,8 +4,8 @@
  * the manual states.
  */
 import { describe, it } from 'node:test';
-import { skipWithoutPostgres as skip } from '../../harness/support/postgres.ts';
 import { SERVICE_MS_MAX as timeout } from '../../harness/manual/production-machine.ts';
+import { skipWithoutPostgres as skip } from '../../harness/support/postgres.ts';
 import { runEntities } from './two-months/entities.ts';
 import { runJobs } from './two-months/jobs.ts';
 import { runStreams } from './two-months/streams.ts';

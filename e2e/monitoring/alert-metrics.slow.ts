@@ -8,11 +8,17 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parse } from 'yaml';
-import { DEAD_MAX } from '../../src/lib/protocol/consumers/limits.ts';
+import { backUp, newBackupPath } from '../../harness/backup/support.ts';
 import { APPLICATION_METRIC } from '../../harness/deploy/promtool.ts';
 import { textOf } from '../../harness/manual/pages.ts';
+import { atLeast, MetricChecks } from '../../harness/monitoring/metric-checks.ts';
+import { fill } from '../../harness/server/storage/large-log-support.ts';
 import { runCommand } from '../../harness/support/command.ts';
-import { damageEntry, indexedSegments, SMALL_SEGMENTS } from '../../harness/support/disk/segment-files.ts';
+import {
+  damageEntry,
+  indexedSegments,
+  SMALL_SEGMENTS,
+} from '../../harness/support/disk/segment-files.ts';
 import { newTmpfs, withoutTmpfs } from '../../harness/support/disk/tmpfs.ts';
 import { Authority } from '../../harness/support/http/certificates.ts';
 import {
@@ -38,9 +44,7 @@ import { SMALL_DISK } from '../../harness/support/nodes/node-process.ts';
 import { processes } from '../../harness/support/nodes/processes.ts';
 import { SHORT_HEARTBEAT_TIMEOUT } from '../../harness/support/nodes/timeouts.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { backUp, newBackupPath } from '../../harness/backup/support.ts';
-import { fill } from '../../harness/server/storage/large-log-support.ts';
-import { atLeast, MetricChecks } from '../../harness/monitoring/metric-checks.ts';
+import { DEAD_MAX } from '../../src/lib/protocol/consumers/limits.ts';
 
 const MIB = 2 ** 20;
 const HOUR_MS = 3_600_000;

@@ -1,9 +1,9 @@
 /** Other tests conclude from the recorder's results that an alert came in time, or not at all. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { kill, startMaster, startRecovered } from '../../harness/support/nodes/local.ts';
 import { AlertRecorder } from '../../harness/deploy/alert-recorder.ts';
 import { withoutPromtool } from '../../harness/deploy/promtool.ts';
+import { kill, startMaster, startRecovered } from '../../harness/support/nodes/local.ts';
 
 describe('AlertRecorder', { skip: withoutPromtool }, () => {
   it('returns the first and the last scrape at which an alert fires', async (t) => {

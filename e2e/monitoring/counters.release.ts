@@ -5,9 +5,9 @@
 import { writeFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import { parse } from 'yaml';
+import { promtool, withoutPromtool } from '../../harness/deploy/promtool.ts';
 import { textOf } from '../../harness/manual/pages.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
-import { promtool, withoutPromtool } from '../../harness/deploy/promtool.ts';
 
 /** Series in promtool's notation, with one sample a minute: `0x29` is 30 samples, and `_x30` none. */
 type Series = Record<string, string>;

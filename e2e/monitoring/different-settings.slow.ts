@@ -1,8 +1,8 @@
 /** Settings that would harm only after a failover are reported before it. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { serve } from '../../harness/server/replication/serve.ts';
 import { missingHistory, NEWEST } from '../../harness/releases/history.ts';
+import { serve } from '../../harness/server/replication/serve.ts';
 import { runCommand } from '../../harness/support/command.ts';
 import { type HasUrl, health, request } from '../../harness/support/http/client.ts';
 import { startCluster, startElected, startMaster } from '../../harness/support/nodes/local.ts';

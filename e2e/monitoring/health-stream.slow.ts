@@ -1,7 +1,13 @@
 /** The `/health` event stream and the master's fault forwarding, as the web UI uses them. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { assertStatus, type HasUrl, mustAppend, put, request } from '../../harness/support/http/client.ts';
+import {
+  assertStatus,
+  type HasUrl,
+  mustAppend,
+  put,
+  request,
+} from '../../harness/support/http/client.ts';
 import { type EventReader, watch } from '../../harness/support/http/events.ts';
 import {
   FAST,

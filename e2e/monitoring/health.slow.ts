@@ -9,7 +9,12 @@ import {
   mustAppend,
 } from '../../harness/support/http/client.ts';
 import { FakeSecondary } from '../../harness/support/http/fake-secondary.ts';
-import { FAST, startCluster, startRecovered, startSecondary } from '../../harness/support/nodes/local.ts';
+import {
+  FAST,
+  startCluster,
+  startRecovered,
+  startSecondary,
+} from '../../harness/support/nodes/local.ts';
 import { processes } from '../../harness/support/nodes/processes.ts';
 import { waitFor } from '../../harness/support/wait.ts';
 

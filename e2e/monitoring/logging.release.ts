@@ -2,11 +2,15 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { LOG_UNREAD_BYTES_MAX } from '../../src/lib/server/runtime/logging/logger.ts';
 import { health, mustAppend, request, setFaults } from '../../harness/support/http/client.ts';
 import { openRaw } from '../../harness/support/http/raw.ts';
-import { type LogLine, type NodeProcess, processes } from '../../harness/support/nodes/processes.ts';
+import {
+  type LogLine,
+  type NodeProcess,
+  processes,
+} from '../../harness/support/nodes/processes.ts';
 import { waitFor } from '../../harness/support/wait.ts';
+import { LOG_UNREAD_BYTES_MAX } from '../../src/lib/server/runtime/logging/logger.ts';
 
 /** The bytes that pipes and streams buffer; the node buffers the rest itself. */
 const PIPE_BUFFER_BYTES = 1024 * 1024;

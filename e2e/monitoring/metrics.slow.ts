@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { describe, it } from 'node:test';
-import { METRIC_NAMES } from '../../src/lib/server/runtime/metrics/metrics.ts';
 import {
   append,
   frameOf,
@@ -15,6 +14,7 @@ import {
 import { startCluster, startSecondary } from '../../harness/support/nodes/local.ts';
 import { processes } from '../../harness/support/nodes/processes.ts';
 import { waitFor } from '../../harness/support/wait.ts';
+import { METRIC_NAMES } from '../../src/lib/server/runtime/metrics/metrics.ts';
 
 const hasPromtool = spawnSync('promtool', ['--version']).status === 0;
 const skip = hasPromtool ? false : 'promtool is not installed';

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, statfsSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { type ProblemError, ReplicatedLogClient } from '../../src/client.ts';
 import { serve } from '../../harness/server/replication/serve.ts';
 import { CommandRun, runCommand } from '../../harness/support/command.ts';
 import { append, type HasUrl, health, put, request } from '../../harness/support/http/client.ts';
@@ -11,6 +10,7 @@ import { startElected, startRecovered } from '../../harness/support/nodes/local.
 import { SMALL_DISK } from '../../harness/support/nodes/node-process.ts';
 import { kill, processes } from '../../harness/support/nodes/processes.ts';
 import { waitFor } from '../../harness/support/wait.ts';
+import { type ProblemError, ReplicatedLogClient } from '../../src/client.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const readSource = (path: string) => readFileSync(ROOT + path, 'utf8');

@@ -5,10 +5,10 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { parse } from 'yaml';
-import { METRIC_NAMES } from '../../src/lib/server/runtime/metrics/metrics.ts';
+import { APPLICATION_METRIC, promtool, withoutPromtool } from '../../harness/deploy/promtool.ts';
 import { textOf } from '../../harness/manual/pages.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
-import { APPLICATION_METRIC, promtool, withoutPromtool } from '../../harness/deploy/promtool.ts';
+import { METRIC_NAMES } from '../../src/lib/server/runtime/metrics/metrics.ts';
 
 interface Alert {
   readonly alert: string;

@@ -7,9 +7,9 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { parse } from 'yaml';
+import { promtool, withoutPromtool } from '../../harness/deploy/promtool.ts';
 import { textOf } from '../../harness/manual/pages.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
-import { promtool, withoutPromtool } from '../../harness/deploy/promtool.ts';
 
 interface Series {
   readonly series: string;

@@ -9,18 +9,25 @@ import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { lint, loadConfig } from '@redocly/openapi-core';
 import { Ajv2020 } from 'ajv/dist/2020.js';
+import {
+  DOCUMENT,
+  escapeSegment,
+  lookUp,
+  objects,
+  type Pointer,
+  type Schema,
+} from '../../harness/openapi/document.ts';
+import { checkContent, checkValue } from '../../harness/openapi/responses.ts';
+import { generateJson } from '../../harness/openapi/source.ts';
+import { MASTER } from '../../harness/server/api/served-routes.ts';
+import { request } from '../../harness/support/http/client.ts';
+import { startCluster, startMembers } from '../../harness/support/nodes/local.ts';
 import { PROBLEMS } from '../../src/lib/protocol/problems.ts';
 import { DESCRIPTION_FILE } from '../../src/lib/server/api/openapi.ts';
 import type { NodePort } from '../../src/lib/server/api/ports.ts';
 import { nodeRoutes } from '../../src/lib/server/api/routes.ts';
 import type { Route } from '../../src/lib/server/http/inbound/server.ts';
 import { readSourceFile } from '../../src/lib/server/http/inbound/static-response.ts';
-import { MASTER } from '../../harness/server/api/served-routes.ts';
-import { request } from '../../harness/support/http/client.ts';
-import { startCluster, startMembers } from '../../harness/support/nodes/local.ts';
-import { DOCUMENT, escapeSegment, lookUp, objects, type Pointer, type Schema } from '../../harness/openapi/document.ts';
-import { checkContent, checkValue } from '../../harness/openapi/responses.ts';
-import { generateJson } from '../../harness/openapi/source.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 

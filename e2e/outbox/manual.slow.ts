@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import pg from 'pg';
-import { ReplicatedLogClient } from '../../src/client.ts';
-import { Outbox } from '../../src/postgres.ts';
-import { startMaster } from '../../harness/support/nodes/local.ts';
-import { skipWithoutPostgres, startPostgres } from '../../harness/support/postgres.ts';
 import { findExcerpt, runCode } from '../../harness/manual/excerpts.ts';
 import { readSection } from '../../harness/manual/pages.ts';
+import { startMaster } from '../../harness/support/nodes/local.ts';
+import { skipWithoutPostgres, startPostgres } from '../../harness/support/postgres.ts';
+import { ReplicatedLogClient } from '../../src/client.ts';
+import { Outbox } from '../../src/postgres.ts';
 
 const PAGE = 'docs/reference/postgres.md';
 const HEADING = 'Outbox reference';

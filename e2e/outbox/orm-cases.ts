@@ -1,5 +1,5 @@
 /**
- * The cases that orms.release.test.ts runs through each library, under Node 22 or Bun. `LIBRARY` is the path of a compiled
+ * The cases that orms.release.ts runs through each library, under Node 22 or Bun. `LIBRARY` is the path of a compiled
  * module of orm-app/, and `LOG_URL` is a node.
  */
 import assert from 'node:assert/strict';
@@ -7,11 +7,11 @@ import { randomUUID } from 'node:crypto';
 import { basename } from 'node:path';
 import { after, it, type TestContext } from 'node:test';
 import pg from 'pg';
-import { ReplicatedLogClient } from '../../src/client.ts';
-import { type Driver, Outbox, type RelayOptions } from '../../src/postgres.ts';
+import type { Open } from '../../harness/sdk/postgres/orm-app/library.ts';
 import { startPostgres } from '../../harness/support/postgres.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import type { Open } from '../../harness/sdk/postgres/orm-app/library.ts';
+import { ReplicatedLogClient } from '../../src/client.ts';
+import { type Driver, Outbox, type RelayOptions } from '../../src/postgres.ts';
 
 /** It looks like a placeholder and like SQL, which an adapter must not interpret. */
 const MESSAGE = "it's $1; -- \\ я";

@@ -6,14 +6,14 @@ import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
 import pg from 'pg';
-import { ReplicatedLogClient } from '../../src/client.ts';
-import { Outbox, ReadModel } from '../../src/postgres.ts';
 import { NPM_ENV, runIn } from '../../harness/deploy/shop.ts';
 import { ROOT } from '../../harness/manual/pages.ts';
 import { PLATFORMS, type Platform } from '../../harness/platforms/platforms.ts';
+import { installOrmApp } from '../../harness/sdk/postgres/orm-install.ts';
 import { processes } from '../../harness/support/nodes/processes.ts';
 import { skipWithoutPostgres as skip, startPostgres } from '../../harness/support/postgres.ts';
-import { installOrmApp } from '../../harness/sdk/postgres/orm-install.ts';
+import { ReplicatedLogClient } from '../../src/client.ts';
+import { Outbox, ReadModel } from '../../src/postgres.ts';
 
 /** The modules of orm-app/ that run under Node. */
 const LIBRARIES = [
@@ -30,7 +30,10 @@ const LIBRARIES = [
   'postgres-js-3',
   'postgres-js-4',
 ];
-const CASES = { 'the outbox': 'orm-cases.ts', 'a read model': 'read-model-cases.ts' };
+const CASES = {
+  'the outbox': 'e2e/outbox/orm-cases.ts',
+  'a read model': 'e2e/read-models/orm-cases.ts',
+};
 const CASES_TIMEOUT_MS = 300_000;
 const DRIZZLE_SCHEMA = `import { integer, pgTable } from 'drizzle-orm/pg-core';
 export const orders = pgTable('orders', { id: integer(), total: integer() });`;
@@ -45,7 +48,7 @@ it('replicated-log/postgres', { skip }, async (suite) => {
     library: string,
     file: string,
   ) => {
-    const args = [...flags, join(ROOT, 'test/neighbours', file)];
+    const args = [...flags, join(ROOT, file)];
     const env = { ...NPM_ENV, LIBRARY: join(project, `${library}.js`), LOG_URL: url };
     const run = promisify(execFile)(program, args, { env, timeout: CASES_TIMEOUT_MS });
     const { stdout, stderr } = await run.catch((error) =>

@@ -1,10 +1,10 @@
 /** The outbox's main uses, with a real Postgres. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { EventLog, event } from '../../src/events.ts';
 import { OutboxRig, sharePostgres } from '../../harness/support/outbox.ts';
 import { skipWithoutPostgres } from '../../harness/support/postgres.ts';
 import { waitFor } from '../../harness/support/wait.ts';
+import { EventLog, event } from '../../src/events.ts';
 
 describe('the outbox', { skip: skipWithoutPostgres }, () => {
   const postgres = sharePostgres();

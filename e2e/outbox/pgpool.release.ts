@@ -2,15 +2,15 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { describe, type TestContext, test } from 'node:test';
-import { Outbox } from '../../src/postgres.ts';
-import { startLog } from '../../src/testing.ts';
+import { type Library, openPool } from '../../harness/sdk/postgres/orm-app/library.ts';
+import { setUpReadModel } from '../../harness/sdk/postgres/read-model-rig.ts';
 import { OutboxRig, sharePostgres } from '../../harness/support/outbox.ts';
 import { skipWithoutPgpool, startPgpool } from '../../harness/support/pgpool.ts';
 import { startReplica } from '../../harness/support/postgres.ts';
 import { range } from '../../harness/support/range.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { type Library, openPool } from '../../harness/sdk/postgres/orm-app/library.ts';
-import { setUpReadModel } from '../../harness/sdk/postgres/read-model-rig.ts';
+import { Outbox } from '../../src/postgres.ts';
+import { startLog } from '../../src/testing.ts';
 
 describe('an outbox behind Pgpool-II', { skip: skipWithoutPgpool }, () => {
   const postgres = sharePostgres();

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { QueryResult } from 'pg';
-import { type Driver, Outbox, type Queryable } from '../../src/postgres.ts';
 import { OutboxRig, sharePostgres } from '../../harness/support/outbox.ts';
 import { skipWithoutPostgres } from '../../harness/support/postgres.ts';
 import { waitFor } from '../../harness/support/wait.ts';
+import { type Driver, Outbox, type Queryable } from '../../src/postgres.ts';
 
 type Convert = (result: QueryResult) => unknown;
 

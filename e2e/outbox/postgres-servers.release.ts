@@ -4,7 +4,11 @@ import { existsSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import pg from 'pg';
 import { CommandRun } from '../../harness/support/command.ts';
-import { skipWithoutPgBouncer, startPgBouncer, startPostgres } from '../../harness/support/postgres.ts';
+import {
+  skipWithoutPgBouncer,
+  startPgBouncer,
+  startPostgres,
+} from '../../harness/support/postgres.ts';
 import { waitFor } from '../../harness/support/wait.ts';
 
 /** Runs the statements on one new connection, and returns the first row of the last. */
@@ -39,7 +43,7 @@ describe('the Postgres of the tests', { skip: skipWithoutPgBouncer }, () => {
 
   it('leaves no server and no files after a SIGKILL of the test', async (t) => {
     const program = `
-      const { startPgBouncer, startPostgres } = await import('./test/support/postgres.ts');
+      const { startPgBouncer, startPostgres } = await import('./harness/support/postgres.ts');
       const owner = { after() {} };
       const postgres = await startPostgres(owner);
       console.log(postgres.url, (await startPgBouncer(owner, postgres)).url);`;

@@ -2,8 +2,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import pg from 'pg';
-import { ProblemError, type ReplicatedLogClient } from '../../src/client.ts';
-import { Outbox, type Queryable } from '../../src/postgres.ts';
 import { startProxy } from '../../harness/support/http/http-proxy.ts';
 import { startDegraded } from '../../harness/support/nodes/local.ts';
 import { OutboxRig, sharePostgres } from '../../harness/support/outbox.ts';
@@ -15,6 +13,8 @@ import {
 } from '../../harness/support/postgres.ts';
 import { range } from '../../harness/support/range.ts';
 import { waitFor } from '../../harness/support/wait.ts';
+import { ProblemError, type ReplicatedLogClient } from '../../src/client.ts';
+import { Outbox, type Queryable } from '../../src/postgres.ts';
 
 const listMessages = (count: number) => range(1, count).map((index) => `m${index}`);
 

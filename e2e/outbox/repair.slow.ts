@@ -1,12 +1,12 @@
 /** The relay's row after tools have emptied, dumped or loaded the tables. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { Outbox, type Queryable } from '../../src/postgres.ts';
 import { textOf } from '../../harness/manual/pages.ts';
 import { OutboxRig, sharePostgres } from '../../harness/support/outbox.ts';
 import { runTool, skipWithoutPostgres } from '../../harness/support/postgres.ts';
 import { range } from '../../harness/support/range.ts';
 import { waitFor } from '../../harness/support/wait.ts';
+import { Outbox, type Queryable } from '../../src/postgres.ts';
 
 const emptyTables = (rig: OutboxRig) =>
   rig.pool.query(`TRUNCATE ${rig.table}, ${rig.relayTable} RESTART IDENTITY`);

@@ -1,11 +1,11 @@
 /** The outbox behind a pooler that sends reads to a replica, which never catches up. */
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
-import { Outbox } from '../../src/postgres.ts';
 import { OutboxRig, sharePostgres } from '../../harness/support/outbox.ts';
 import { skipWithoutPostgres, startReplica } from '../../harness/support/postgres.ts';
 import { splitReads } from '../../harness/support/split-reads.ts';
 import { waitFor } from '../../harness/support/wait.ts';
+import { Outbox } from '../../src/postgres.ts';
 
 describe('an outbox with a stale replica', { skip: skipWithoutPostgres }, () => {
   const postgres = sharePostgres();

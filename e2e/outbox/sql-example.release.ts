@@ -9,11 +9,11 @@ import { copyProject } from '../../harness/deploy/tarball.ts';
 import { examplesOf } from '../../harness/manual/examples.ts';
 import { findExcerpt } from '../../harness/manual/excerpts.ts';
 import { readSection, textOf } from '../../harness/manual/pages.ts';
+import { checkWalletsOnPglite } from '../../harness/sdk/postgres/wallets/pglite.ts';
 import { CommandRun } from '../../harness/support/command.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
 import { startMaster } from '../../harness/support/nodes/local.ts';
 import { skipWithoutPostgres as skip, startPostgres } from '../../harness/support/postgres.ts';
-import { checkWalletsOnPglite } from '../../harness/sdk/postgres/wallets/pglite.ts';
 
 const STOP_WHILE_DOWN = `
 import { startLog } from 'replicated-log/testing';

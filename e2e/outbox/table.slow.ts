@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import pg from 'pg';
-import { nameTables } from '../../src/lib/sdk/postgres/table.ts';
-import { Outbox, type Queryable } from '../../src/postgres.ts';
 import { isInDepth } from '../../harness/support/depth.ts';
 import { OutboxRig, sharePostgres } from '../../harness/support/outbox.ts';
 import { skipWithoutPostgres } from '../../harness/support/postgres.ts';
 import { range } from '../../harness/support/range.ts';
 import { waitFor } from '../../harness/support/wait.ts';
+import { nameTables } from '../../src/lib/sdk/postgres/table.ts';
+import { Outbox, type Queryable } from '../../src/postgres.ts';
 
 const STRINGS = ['', '\0', "'; --", '\\u0000', '$1 ?', 'Київ 😀 \u2028\uffff\x7f\x80'];
 

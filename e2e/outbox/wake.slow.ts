@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { describe, type TestContext, test } from 'node:test';
-import { Outbox, type Queryable } from '../../src/postgres.ts';
 import { OutboxRig, sharePostgres } from '../../harness/support/outbox.ts';
 import { skipWithoutPostgres } from '../../harness/support/postgres.ts';
 import { waitFor } from '../../harness/support/wait.ts';
+import { Outbox, type Queryable } from '../../src/postgres.ts';
 
 describe('a relay on standby', { skip: skipWithoutPostgres, concurrency: 3 }, () => {
   const postgres = sharePostgres();

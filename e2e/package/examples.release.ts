@@ -4,15 +4,15 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
-import { launch, skip } from '../../harness/ui/browser/browser.ts';
+import { checkShop, NPM_ENV, runIn } from '../../harness/deploy/shop.ts';
+import { copyProject } from '../../harness/deploy/tarball.ts';
 import { ROOT, textOf } from '../../harness/manual/pages.ts';
 import { missingHistory, resolveCommit } from '../../harness/releases/history.ts';
 import { CommandRun } from '../../harness/support/command.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
 import { processes } from '../../harness/support/nodes/processes.ts';
 import { DEADLINE_MS, waitFor } from '../../harness/support/wait.ts';
-import { checkShop, NPM_ENV, runIn } from '../../harness/deploy/shop.ts';
-import { copyProject } from '../../harness/deploy/tarball.ts';
+import { launch, skip } from '../../harness/ui/browser/browser.ts';
 
 const WEBHOOKS_OF_ANN = `pending for ann: retrying, blocked
 /ann received created

@@ -3,14 +3,14 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
+import { checkShop } from '../../harness/deploy/shop.ts';
+import { noTerminal, runInTerminal } from '../../harness/deploy/terminal.ts';
 import { ROOT } from '../../harness/manual/pages.ts';
 import { CommandRun } from '../../harness/support/command.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
 import { freePorts } from '../../harness/support/nodes/port.ts';
 import { USER_ENV } from '../../harness/support/user-env.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { checkShop } from '../../harness/deploy/shop.ts';
-import { noTerminal, runInTerminal } from '../../harness/deploy/terminal.ts';
 
 /** npm installs the latest commit, not the working tree. */
 const ADDRESS = `git+file://${ROOT.replace(/\/$/, '')}`;

@@ -42,7 +42,7 @@ describe('a partial copy of the repository', () => {
   });
 
   it('runs npm scripts without deploy/ and tools/', (t) => {
-    const { path, typed: shell } = folderWith(t, ['package.json', 'src', 'test']);
+    const { path, typed: shell } = folderWith(t, ['package.json', 'src', 'harness']);
     fs.symlinkSync(resolve('node_modules'), join(path, 'node_modules'));
     assert.match(shell('npm run simulate', { SEEDS: '1', FROM: '1' }), /\b1 passed, 0 failed/);
   });

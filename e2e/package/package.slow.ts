@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { copyProject, copySources, packedTarball } from '../../harness/deploy/tarball.ts';
 import { CommandRun } from '../../harness/support/command.ts';
 import { isInDepth } from '../../harness/support/depth.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
@@ -16,7 +17,6 @@ import { skipWithoutPostgres as skip, startPostgres } from '../../harness/suppor
 import { RUNTIME } from '../../harness/support/runtime.ts';
 import { USER_ENV } from '../../harness/support/user-env.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { copyProject, copySources, packedTarball } from '../../harness/deploy/tarball.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 /** Limits on compressed sizes: of `dist/`, and of the whole package, which is mostly the manual's pictures. */

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
-import { ReplicatedLogClient } from '../../src/client.ts';
 import { ROOT } from '../../harness/manual/pages.ts';
 import { missingHistory, releasedFolder } from '../../harness/releases/history.ts';
 import { CommandRun } from '../../harness/support/command.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
 import { DEADLINE_MS, waitFor } from '../../harness/support/wait.ts';
+import { ReplicatedLogClient } from '../../src/client.ts';
 
 const RECEIPT = 'Your receipt';
 const REMINDER = 'Please pay your order';

@@ -11,8 +11,13 @@ import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { copyProject } from '../../harness/deploy/tarball.ts';
+import {
+  explainMissing,
+  PLATFORMS,
+  type Platform,
+  parsePlatform,
+} from '../../harness/platforms/platforms.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
-import { explainMissing, PLATFORMS, type Platform, parsePlatform } from '../../harness/platforms/platforms.ts';
 
 const SUITE_MS_MAX = 600_000;
 const BUNDLE = 'platform.test.mjs';

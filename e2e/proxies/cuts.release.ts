@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it, type TestContext } from 'node:test';
-import { isRetryable } from '../../src/lib/sdk/client/errors.ts';
 import { clientOf } from '../../harness/sdk/client/support.ts';
 import { processes } from '../../harness/support/nodes/processes.ts';
+import { isRetryable } from '../../src/lib/sdk/client/errors.ts';
 import { CUTS, Cutter } from './cutter.ts';
 import { fillLog, LOADING_STREAMS, OPERATIONS, type Operation } from './operations.ts';
 import {

@@ -1,7 +1,6 @@
 /** Every kind of call through a proxy. Each checks that its result is whole. */
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
-import type { Entry, ReadOptions, ReplicatedLogClient } from '../../src/client.ts';
 import { python } from '../../harness/python/support.ts';
 import { collected, seqsOf } from '../../harness/sdk/client/support.ts';
 import { senderTo, startGateway } from '../../harness/streams/gateway.ts';
@@ -9,6 +8,7 @@ import { runCommand } from '../../harness/support/command.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
 import { range } from '../../harness/support/range.ts';
 import { waitFor } from '../../harness/support/wait.ts';
+import type { Entry, ReadOptions, ReplicatedLogClient } from '../../src/client.ts';
 
 export interface Context {
   readonly t: TestContext;

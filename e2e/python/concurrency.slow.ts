@@ -1,10 +1,10 @@
 /** A Python worker with `concurrency`: its event loop, and each way in which it ends. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { python, skip } from '../../harness/python/support.ts';
+import { clientOf } from '../../harness/sdk/client/support.ts';
 import { startRecovered } from '../../harness/support/nodes/local.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { clientOf } from '../../harness/sdk/client/support.ts';
-import { python, skip } from '../../harness/python/support.ts';
 
 /** `consume` prints how the worker has ended. `together` waits until three handlers run. */
 const PRELUDE = `

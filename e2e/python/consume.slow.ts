@@ -4,10 +4,10 @@ import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { python, skip } from '../../harness/python/support.ts';
+import { clientOf, fakeNode, json, problem } from '../../harness/sdk/client/support.ts';
 import { startRecovered } from '../../harness/support/nodes/local.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { clientOf, fakeNode, json, problem } from '../../harness/sdk/client/support.ts';
-import { python, skip } from '../../harness/python/support.ts';
 
 /** `once` runs a worker for one call of its handler, and returns the name of the exception that ended it. */
 const PRELUDE = `

@@ -1,14 +1,14 @@
 /** Python's decisions and linearizable reads, with stale nodes, conflicts and trims. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { python, skip } from '../../harness/python/support.ts';
+import { interceptConfirmations, listReadStarts } from '../../harness/sdk/client/decide/support.ts';
+import { MASTER_KINDS, startWithLag } from '../../harness/sdk/client/layouts.ts';
+import { clientOf, fakeNode, rejectWith } from '../../harness/sdk/client/support.ts';
 import { type HasUrl, mustAppend, setFaults } from '../../harness/support/http/client.ts';
 import { startProxy } from '../../harness/support/http/http-proxy.ts';
 import { startRecovered } from '../../harness/support/nodes/local.ts';
 import { NEVER_MS } from '../../harness/support/time.ts';
-import { interceptConfirmations, listReadStarts } from '../../harness/sdk/client/decide/support.ts';
-import { MASTER_KINDS, startWithLag } from '../../harness/sdk/client/layouts.ts';
-import { clientOf, fakeNode, rejectWith } from '../../harness/sdk/client/support.ts';
-import { python, skip } from '../../harness/python/support.ts';
 
 const PRELUDE = `
 import warnings

@@ -4,11 +4,19 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { python, skip } from '../../harness/python/support.ts';
+import {
+  accept,
+  fakeNode,
+  type Handler,
+  inTurn,
+  json,
+  RECEIPT,
+  rejectWith,
+} from '../../harness/sdk/client/support.ts';
 import { messages, mustAppend, setFaults } from '../../harness/support/http/client.ts';
 import { startProxy } from '../../harness/support/http/http-proxy.ts';
 import { startCluster, startRecovered } from '../../harness/support/nodes/local.ts';
-import { accept, fakeNode, type Handler, inTurn, json, RECEIPT, rejectWith } from '../../harness/sdk/client/support.ts';
-import { python, skip } from '../../harness/python/support.ts';
 
 /** The append is stored, but short of its write concern. */
 const respondPending: Handler = (res) => json(res, 202, { ...RECEIPT, w: 2, pending: ['s1'] });

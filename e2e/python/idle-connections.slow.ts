@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { createServer, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
-import { listen } from '../../harness/server/http/listen.ts';
-import { RECEIPT } from '../../harness/sdk/client/support.ts';
 import { python, skip } from '../../harness/python/support.ts';
+import { RECEIPT } from '../../harness/sdk/client/support.ts';
+import { listen } from '../../harness/server/http/listen.ts';
 
 const CONNECTIONS = 8;
 

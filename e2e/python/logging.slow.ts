@@ -1,9 +1,9 @@
 /** What the Python client writes to the logger `replicated_log`. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { startRecovered } from '../../harness/support/nodes/local.ts';
-import { fakeNode } from '../../harness/sdk/client/support.ts';
 import { python, skip } from '../../harness/python/support.ts';
+import { fakeNode } from '../../harness/sdk/client/support.ts';
+import { startRecovered } from '../../harness/support/nodes/local.ts';
 
 /** Collects the records in `records`. */
 const PRELUDE = `

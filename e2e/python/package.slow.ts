@@ -7,15 +7,15 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { pathToFileURL } from 'node:url';
-import { bundle } from '../../tools/python/bundle.mjs';
-import { PYTHON, python, skip } from '../../harness/python/support.ts';
 import { ROOT, textOf } from '../../harness/manual/pages.ts';
 import { DOCUMENT } from '../../harness/openapi/document.ts';
+import { PYTHON, python, skip } from '../../harness/python/support.ts';
 import { CommandRun } from '../../harness/support/command.ts';
 import { isInDepth } from '../../harness/support/depth.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
 import { startProxy } from '../../harness/support/http/http-proxy.ts';
 import { startCluster } from '../../harness/support/nodes/local.ts';
+import { bundle } from '../../tools/python/bundle.mjs';
 
 const MANIFEST = JSON.parse(textOf('package.json'));
 const PROGRAM = join(ROOT, 'e2e/python/typed/program.py');

@@ -9,6 +9,8 @@ import { after, before, describe, it, type TestContext } from 'node:test';
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
 import { examplesOf } from '../../harness/manual/examples.ts';
 import { ROOT, textOf } from '../../harness/manual/pages.ts';
+import { PYTHON } from '../../harness/python/support.ts';
+import { clientOf, fakeNode, json, problem } from '../../harness/sdk/client/support.ts';
 import { listen } from '../../harness/server/http/listen.ts';
 import { CommandRun } from '../../harness/support/command.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
@@ -21,12 +23,10 @@ import {
 } from '../../harness/support/postgres.ts';
 import { programOf } from '../../harness/support/runtime.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { clientOf, fakeNode, json, problem } from '../../harness/sdk/client/support.ts';
-import { PYTHON } from '../../harness/python/support.ts';
 
 const APP_PYTHON = process.env.APP_PYTHON ?? PYTHON;
 const LIBRARIES = 'django, httpx, psycopg, pytest, sentry_sdk';
-const PYTHONPATH = `${join(ROOT, 'python')}:${join(ROOT, 'test/python')}`;
+const PYTHONPATH = `${join(ROOT, 'python')}:${join(ROOT, 'e2e/python')}`;
 const skip =
   spawnSync(APP_PYTHON, ['-c', `import ${LIBRARIES}`]).status !== 0 &&
   `APP_PYTHON names no interpreter with ${LIBRARIES}`;

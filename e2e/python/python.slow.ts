@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { type IncomingMessage, request, type ServerResponse } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { describe, it } from 'node:test';
+import { python, skip } from '../../harness/python/support.ts';
+import { clientOf, fakeNode, json, problem, RECEIPT } from '../../harness/sdk/client/support.ts';
 import { Authority } from '../../harness/support/http/certificates.ts';
 import { append, messages } from '../../harness/support/http/client.ts';
 import { startProxy } from '../../harness/support/http/http-proxy.ts';
@@ -16,8 +18,6 @@ import {
 import { freePort } from '../../harness/support/nodes/port.ts';
 import { processes } from '../../harness/support/nodes/processes.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { clientOf, fakeNode, json, problem, RECEIPT } from '../../harness/sdk/client/support.ts';
-import { python, skip } from '../../harness/python/support.ts';
 
 /** Appends one message. */
 const APPEND = 'print(Log(*nodes).append("a")["seq"])';

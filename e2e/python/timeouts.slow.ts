@@ -1,12 +1,18 @@
 /** What a Python call does when its timeout ends. `e2e/write-concern/` adds a real failover. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { isThorough, missingHistory, NEWEST, RELEASED, RELEASES } from '../../harness/releases/history.ts';
+import { python, skip } from '../../harness/python/support.ts';
+import {
+  isThorough,
+  missingHistory,
+  NEWEST,
+  RELEASED,
+  RELEASES,
+} from '../../harness/releases/history.ts';
+import { fakeNode, json, problem, RECEIPT } from '../../harness/sdk/client/support.ts';
 import { startProxy } from '../../harness/support/http/http-proxy.ts';
 import { startRecovered } from '../../harness/support/nodes/local.ts';
 import { OldRelease } from '../../harness/support/nodes/old-release.ts';
-import { fakeNode, json, problem, RECEIPT } from '../../harness/sdk/client/support.ts';
-import { python, skip } from '../../harness/python/support.ts';
 
 const APPEND = 'log.append("m", key="k", timeout=0.3)';
 const DECIDE = 'log.decide(["t"], lambda _: {"message": "m"}, key="k", timeout=0.3)';

@@ -1,12 +1,12 @@
 /** What `caughtUp` and `status` report. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { EventLog } from '../../src/events.ts';
-import { ReadModel } from '../../src/postgres.ts';
 import { MASTER_KINDS, startWithLag } from '../../harness/sdk/client/layouts.ts';
 import { sharePostgres } from '../../harness/support/outbox.ts';
 import { skipWithoutPostgres } from '../../harness/support/postgres.ts';
 import { waitFor } from '../../harness/support/wait.ts';
+import { EventLog } from '../../src/events.ts';
+import { ReadModel } from '../../src/postgres.ts';
 import { COUNTED, failAt, startRig } from './rig.ts';
 
 describe('the progress of a read model', { skip: skipWithoutPostgres, concurrency: 2 }, () => {

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import pg from 'pg';
-import { EventLog, InvalidEventError } from '../../src/events.ts';
-import { ReadModel } from '../../src/postgres.ts';
 import { sharePostgres } from '../../harness/support/outbox.ts';
 import { skipWithoutPostgres } from '../../harness/support/postgres.ts';
 import { waitFor } from '../../harness/support/wait.ts';
+import { EventLog, InvalidEventError } from '../../src/events.ts';
+import { ReadModel } from '../../src/postgres.ts';
 import { COUNTED, createGate, failAt, startRig } from './rig.ts';
 
 describe('a failing read model', { skip: skipWithoutPostgres, concurrency: 3 }, () => {

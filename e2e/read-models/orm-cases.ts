@@ -1,16 +1,16 @@
-/** The cases of read models that orms.release.test.ts runs through each library, as it runs orm-cases.ts. */
+/** The cases of read models that e2e/outbox/orms.release.ts runs through each library, beside those of the outbox. */
 import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
 import { basename } from 'node:path';
 import { after, it, type TestContext } from 'node:test';
-import { ReplicatedLogClient } from '../../src/client.ts';
-import { extractRows } from '../../src/lib/sdk/postgres/database.ts';
-import { type Driver, ReadModelError } from '../../src/postgres.ts';
+import type { Open } from '../../harness/sdk/postgres/orm-app/library.ts';
+import { setUpReadModel } from '../../harness/sdk/postgres/read-model-rig.ts';
 import { startPostgres } from '../../harness/support/postgres.ts';
 import { range } from '../../harness/support/range.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import type { Open } from '../../harness/sdk/postgres/orm-app/library.ts';
-import { setUpReadModel } from '../../harness/sdk/postgres/read-model-rig.ts';
+import { ReplicatedLogClient } from '../../src/client.ts';
+import { extractRows } from '../../src/lib/sdk/postgres/database.ts';
+import { type Driver, ReadModelError } from '../../src/postgres.ts';
 
 const HANDLER_TIMEOUT_MS = 500;
 /** Beyond the time limit that `take` sets in Postgres. */

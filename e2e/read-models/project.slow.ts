@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import pg from 'pg';
-import { ReadModel } from '../../src/postgres.ts';
 import { sharePostgres } from '../../harness/support/outbox.ts';
 import {
   skipWithoutPgBouncer,
@@ -11,6 +10,7 @@ import {
   startPostgres,
 } from '../../harness/support/postgres.ts';
 import { waitFor } from '../../harness/support/wait.ts';
+import { ReadModel } from '../../src/postgres.ts';
 import { createGate, failAt, startRig } from './rig.ts';
 
 /** Mistakes of a handler, with the error that each one causes. */

@@ -1,6 +1,8 @@
 /** A read model whose table lists the applied events in order, with their transactions. */
 import type { TestContext } from 'node:test';
 import type pg from 'pg';
+import { OutboxRig } from '../../harness/support/outbox.ts';
+import { DEADLINE_MS, waitFor } from '../../harness/support/wait.ts';
 import { type EventEntry, EventLog, event } from '../../src/events.ts';
 import {
   type FollowOptions,
@@ -9,8 +11,6 @@ import {
   type ReadModelOptions,
   type Take,
 } from '../../src/postgres.ts';
-import { OutboxRig } from '../../harness/support/outbox.ts';
-import { DEADLINE_MS, waitFor } from '../../harness/support/wait.ts';
 
 export const COUNTED = event<{ n: number }>(() => ['of:counts']);
 export type Counted = EventEntry<{ n: number }>;

@@ -1,10 +1,10 @@
 /** A handler of `follow` whose connection returns to the pool with half a batch in an open transaction. */
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
-import { ReadModel, type Take } from '../../src/postgres.ts';
 import { sharePostgres } from '../../harness/support/outbox.ts';
 import { skipWithoutPostgres } from '../../harness/support/postgres.ts';
 import { waitFor } from '../../harness/support/wait.ts';
+import { ReadModel, type Take } from '../../src/postgres.ts';
 import { type Counted, startRig } from './rig.ts';
 
 type Rig = Awaited<ReturnType<typeof startRig>>;

@@ -1,13 +1,13 @@
 /** What the reference states about replicas and UNLOGGED tables. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ReadModel } from '../../src/postgres.ts';
 import {
   skipWithoutPostgres as skip,
   startPostgres,
   startReplica,
 } from '../../harness/support/postgres.ts';
 import { waitFor } from '../../harness/support/wait.ts';
+import { ReadModel } from '../../src/postgres.ts';
 import { startRig } from './rig.ts';
 
 test("caughtUp waits for a replica only with that replica's pool", { skip }, async (t) => {

@@ -9,6 +9,8 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import fc from 'fast-check';
+import { serve } from '../../harness/server/api/serve.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
 import type { LogView, NodePort } from '../../src/lib/server/api/ports.ts';
 import { listRoute } from '../../src/lib/server/api/read/messages.ts';
 import { ConsumerReplica } from '../../src/lib/server/consumers/table/replica.ts';
@@ -20,8 +22,6 @@ import { type FrameResponse, Secondary } from '../../src/lib/server/core/seconda
 import { openStorage, type Storage } from '../../src/lib/server/storage/storage.ts';
 import { readAppend } from '../../src/lib/server/wire/append-body.ts';
 import { encodeFrame, readFrame } from '../../src/lib/server/wire/frame.ts';
-import { newDirectory } from '../../harness/support/directory.ts';
-import { serve } from '../../harness/server/api/serve.ts';
 
 /** Small, so that most epoch lists are split into parts. */
 const FRAME_EPOCHS = 2;

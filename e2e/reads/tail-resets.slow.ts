@@ -6,7 +6,12 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { health, mustAppend, put, replicate } from '../../harness/support/http/client.ts';
 import { follow } from '../../harness/support/http/events.ts';
-import { FAST, startCluster, startRecovered, startSecondary } from '../../harness/support/nodes/local.ts';
+import {
+  FAST,
+  startCluster,
+  startRecovered,
+  startSecondary,
+} from '../../harness/support/nodes/local.ts';
 import { waitFor } from '../../harness/support/wait.ts';
 
 describe('a tail that reconnects', () => {

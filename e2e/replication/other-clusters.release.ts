@@ -7,7 +7,12 @@ import { cpSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { newDirectory } from '../../harness/support/directory.ts';
 import { append, health, messages, request } from '../../harness/support/http/client.ts';
-import { type Member, type Members, newMembers, startMembers } from '../../harness/support/nodes/local.ts';
+import {
+  type Member,
+  type Members,
+  newMembers,
+  startMembers,
+} from '../../harness/support/nodes/local.ts';
 import { processes } from '../../harness/support/nodes/processes.ts';
 import { ELECTION, SHORT_ELECTION_TIMEOUT } from '../../harness/support/nodes/timeouts.ts';
 import { urlAt } from '../../harness/support/nodes/transport.ts';

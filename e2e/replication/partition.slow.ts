@@ -15,7 +15,12 @@ import {
   untilHealth,
   waitForMessages,
 } from '../../harness/support/http/client.ts';
-import { FAST, startCluster, startElected, startMaster } from '../../harness/support/nodes/local.ts';
+import {
+  FAST,
+  startCluster,
+  startElected,
+  startMaster,
+} from '../../harness/support/nodes/local.ts';
 import { OldRelease } from '../../harness/support/nodes/old-release.ts';
 import { SHORT_ELECTION_TIMEOUT } from '../../harness/support/nodes/timeouts.ts';
 import { waitFor } from '../../harness/support/wait.ts';

@@ -4,12 +4,12 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { ReplicatedLogClient } from '../../src/client.ts';
 import { FaultyProxy } from '../../harness/chaos/clusters/proxy.ts';
 import { append, health } from '../../harness/support/http/client.ts';
 import { type Member, processes } from '../../harness/support/nodes/processes.ts';
 import { urlAt } from '../../harness/support/nodes/transport.ts';
 import { DEADLINE_MS, waitFor } from '../../harness/support/wait.ts';
+import { ReplicatedLogClient } from '../../src/client.ts';
 
 /** How long an append may wait for all nodes before it returns 202. */
 const BOUND = { prefer: 'wait=20' };

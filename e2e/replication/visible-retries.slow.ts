@@ -2,7 +2,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { health, mustAppend, setFaults, untilHealth } from '../../harness/support/http/client.ts';
-import { FAST, startCluster, startMaster, startRecovered } from '../../harness/support/nodes/local.ts';
+import {
+  FAST,
+  startCluster,
+  startMaster,
+  startRecovered,
+} from '../../harness/support/nodes/local.ts';
 import { waitFor } from '../../harness/support/wait.ts';
 
 describe("a secondary in the master's /health", () => {

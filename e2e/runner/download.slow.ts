@@ -95,7 +95,7 @@ describe('the download of the pinned Node', { concurrency: 2 }, () => {
   it('caches a package with the expected hash', async (t) => {
     const { integrity, serve } = createPackage(t);
     const { env, cache, requests } = await startRegistry(t, serve);
-    const program = `import { downloadNode } from './test/platforms/download.ts';
+    const program = `import { downloadNode } from './harness/platforms/download.ts';
       await downloadNode('fake', '${PINNED_NODE}', { integrity: '${integrity}', isOptional: true });`;
     const line = [process.execPath, '--import=tsx', '--input-type=module', '-e', program];
     await new CommandRun(t, line, env).succeeded();

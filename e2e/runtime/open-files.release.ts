@@ -1,7 +1,12 @@
 /** Nodes under `ulimit -n`, with more connections than they have file descriptors. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { type HasUrl, mustAppend, request, untilHealth } from '../../harness/support/http/client.ts';
+import {
+  type HasUrl,
+  mustAppend,
+  request,
+  untilHealth,
+} from '../../harness/support/http/client.ts';
 import { openRaw } from '../../harness/support/http/raw.ts';
 import type { PROCESSES } from '../../harness/support/nodes/node-process.ts';
 import { kill, NodeProcess, processes } from '../../harness/support/nodes/processes.ts';

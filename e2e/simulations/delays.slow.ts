@@ -1,9 +1,9 @@
 /** Simulations whose consumers are delayed, paused, reset, replayed and rate limited. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { isInDepth } from '../../harness/support/depth.ts';
-import { play } from '../../harness/simulator/kinds.ts';
 import { DELAY_SEEDS, RATE_SEEDS, REPLAY_SEEDS } from '../../harness/simulator/fixed-seeds.ts';
+import { play } from '../../harness/simulator/kinds.ts';
+import { isInDepth } from '../../harness/support/depth.ts';
 
 const DELAY_STATES = [
   'delayed-counted',

@@ -4,7 +4,6 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { isInDepth } from '../../harness/support/depth.ts';
 import { hasEntry } from '../../harness/simulator/checks/log-checks.ts';
 import { TakeoverChecks } from '../../harness/simulator/checks/takeover-checks.ts';
 import { AppendClient } from '../../harness/simulator/clients/append-client.ts';
@@ -13,6 +12,7 @@ import { checkConverged, healAndSettle } from '../../harness/simulator/simulate.
 import { FIXED } from '../../harness/simulator/world/fixed-cluster.ts';
 import type { Machine } from '../../harness/simulator/world/machine.ts';
 import { World } from '../../harness/simulator/world/world.ts';
+import { isInDepth } from '../../harness/support/depth.ts';
 
 const STRIDE = isInDepth ? 1 : 8;
 const RESTART_MS = [15, 2500];

@@ -6,12 +6,12 @@
  */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { seededRandom } from '../../src/lib/server/runtime/random.ts';
-import { isInDepth } from '../../harness/support/depth.ts';
 import { Cluster } from '../../harness/simulator/elections/small/cluster.ts';
 import { Member } from '../../harness/simulator/elections/small/member.ts';
 import type { MemberStates } from '../../harness/simulator/elections/small/member-states.ts';
 import { IDS } from '../../harness/simulator/elections/small/messages.ts';
+import { isInDepth } from '../../harness/support/depth.ts';
+import { seededRandom } from '../../src/lib/server/runtime/random.ts';
 
 const PATHS = isInDepth ? 40 : 5;
 const STEPS_MAX = 200;

@@ -1,10 +1,10 @@
 /** The regression seeds, and simulations without consumers. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { isInDepth } from '../../harness/support/depth.ts';
+import { THOROUGH_SEEDS } from '../../harness/simulator/fixed-seeds.ts';
 import { KINDS, play } from '../../harness/simulator/kinds.ts';
 import { REGRESSION_SEEDS } from '../../harness/simulator/regression-seeds.ts';
-import { THOROUGH_SEEDS } from '../../harness/simulator/fixed-seeds.ts';
+import { isInDepth } from '../../harness/support/depth.ts';
 
 for (const [name, title] of [
   ['', 'a simulated cluster with a fixed master'],

@@ -1,9 +1,9 @@
 /** Simulations with tags, conditions and consumers. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { isInDepth } from '../../harness/support/depth.ts';
-import { play } from '../../harness/simulator/kinds.ts';
 import { WORKLOAD_SEEDS } from '../../harness/simulator/fixed-seeds.ts';
+import { play } from '../../harness/simulator/kinds.ts';
+import { isInDepth } from '../../harness/support/depth.ts';
 
 const STATES = [
   'acks-taken-over',

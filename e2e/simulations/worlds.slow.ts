@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { isInDepth } from '../../harness/support/depth.ts';
 import { SITUATIONS } from '../../harness/simulator/elections/small/situations.ts';
 import { simulate, WORLDS } from '../../harness/simulator/elections/small/worlds.ts';
+import { isInDepth } from '../../harness/support/depth.ts';
 
 describe('exhaustive model check of elections among three members', () => {
   const missed = new Set(Object.keys(SITUATIONS));

@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
+import { copyProject } from '../../harness/deploy/tarball.ts';
 import { ROOT, readSection } from '../../harness/manual/pages.ts';
 import { PLATFORMS, type PlatformName } from '../../harness/platforms/platforms.ts';
 import { CommandRun } from '../../harness/support/command.ts';
 import { isInDepth } from '../../harness/support/depth.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
 import { DEADLINE_MS } from '../../harness/support/wait.ts';
-import { copyProject } from '../../harness/deploy/tarball.ts';
 
 /** The gate uses only pinned versions. */
 const VERSIONS: PlatformName[] = isInDepth ? ['node-22', 'node-26'] : ['node-22'];

@@ -1,16 +1,16 @@
-/** `replicated-log/testing` from the tarball, in a user's project: test-runners/. */
+/** `replicated-log/testing` from the tarball, in a user's project: runners/. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { build } from 'esbuild';
+import { packedTarball } from '../../harness/deploy/tarball.ts';
 import { ROOT } from '../../harness/manual/pages.ts';
 import { CommandRun } from '../../harness/support/command.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
 import { USER_ENV } from '../../harness/support/user-env.ts';
 import { DEADLINE_MS, waitFor } from '../../harness/support/wait.ts';
-import { packedTarball } from '../../harness/deploy/tarball.ts';
 
 const ENV = { ...USER_ENV, NO_COLOR: '1' };
 const NPM_OPTIONS = ['--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund'];

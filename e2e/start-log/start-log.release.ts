@@ -6,9 +6,9 @@ import http from 'node:http';
 import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { type StartLogOptions, startLog } from '../../src/testing.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
 import { waitFor } from '../../harness/support/wait.ts';
+import { type StartLogOptions, startLog } from '../../src/testing.ts';
 
 const STOPPED = { name: 'AbortError', message: 'the test server was stopped' };
 

@@ -1,10 +1,10 @@
 /** How many blocks the consumers of a log on disk load. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { ReplicatedLogClient } from '../../src/client.ts';
 import { ConsumerAt, seqsOf } from '../../harness/support/http/consumers.ts';
 import { range } from '../../harness/support/range.ts';
 import { CountedMaster } from '../../harness/support/work/work.ts';
+import { ReplicatedLogClient } from '../../src/client.ts';
 
 /** Each batch is a block of 1 MB, so the cache has room for about half of them. */
 const BATCHES = 15;

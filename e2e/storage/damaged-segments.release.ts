@@ -3,7 +3,14 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { basename } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { type Receipt, ReplicatedLogClient } from '../../src/client.ts';
+import {
+  assertSame,
+  fill,
+  metric,
+  ndjson,
+  retryBatch,
+  textsFrom,
+} from '../../harness/server/storage/large-log-support.ts';
 import {
   damageEntry,
   indexedSegments,
@@ -23,7 +30,7 @@ import {
 import { follow } from '../../harness/support/http/events.ts';
 import { kill, type NodeProcess, processes } from '../../harness/support/nodes/processes.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { assertSame, fill, metric, ndjson, retryBatch, textsFrom } from '../../harness/server/storage/large-log-support.ts';
+import { type Receipt, ReplicatedLogClient } from '../../src/client.ts';
 
 const COUNT = 1000;
 /** The damaged entry. It is in the second of three sealed segments. */

@@ -4,11 +4,18 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { SMALL_SEGMENTS } from '../../harness/support/disk/segment-files.ts';
-import { append, health, messages, mustAppend, waitForLength } from '../../harness/support/http/client.ts';
+import {
+  append,
+  health,
+  messages,
+  mustAppend,
+  waitForLength,
+} from '../../harness/support/http/client.ts';
 import { processes } from '../../harness/support/nodes/processes.ts';
 import { waitFor } from '../../harness/support/wait.ts';
 
-const READ_ONLY_URL = new URL('../../harness/support/disk/read-only-disk.mjs', import.meta.url).href;
+const READ_ONLY_URL = new URL('../../harness/support/disk/read-only-disk.mjs', import.meta.url)
+  .href;
 const BATCH = Array<string>(30).fill('x'.repeat(10_000));
 
 describe('an elected master whose file system turns read-only', () => {

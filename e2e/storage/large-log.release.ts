@@ -7,8 +7,15 @@ import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { basename } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { ReplicatedLogClient } from '../../src/client.ts';
 import { missingHistory, RELEASES } from '../../harness/releases/history.ts';
+import {
+  assertSame,
+  fill,
+  metric,
+  ndjson,
+  retryBatch,
+  textsFrom,
+} from '../../harness/server/storage/large-log-support.ts';
 import {
   indexedSegments,
   type SealedSegment,
@@ -30,7 +37,7 @@ import { follow } from '../../harness/support/http/events.ts';
 import { OldRelease } from '../../harness/support/nodes/old-release.ts';
 import { kill, processes } from '../../harness/support/nodes/processes.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { assertSame, fill, metric, ndjson, retryBatch, textsFrom } from '../../harness/server/storage/large-log-support.ts';
+import { ReplicatedLogClient } from '../../src/client.ts';
 
 const COUNT = 1500;
 

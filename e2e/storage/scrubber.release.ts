@@ -4,6 +4,15 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { flipBit, indexPaths, quickDisk } from '../../harness/server/storage/sealed-support.ts';
+import {
+  append,
+  failure,
+  logFiles,
+  type Opened,
+  using,
+} from '../../harness/server/storage/support.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
 import type { Role } from '../../src/lib/server/core/role.ts';
 import {
   FIRST_SCRUB_MS,
@@ -13,9 +22,6 @@ import {
 } from '../../src/lib/server/runtime/disk/scrubber.ts';
 import { Logger } from '../../src/lib/server/runtime/logging/logger.ts';
 import type { Disk } from '../../src/lib/server/storage/disk.ts';
-import { newDirectory } from '../../harness/support/directory.ts';
-import { flipBit, indexPaths, quickDisk } from '../../harness/server/storage/sealed-support.ts';
-import { append, failure, logFiles, type Opened, using } from '../../harness/server/storage/support.ts';
 
 /** Two sealed segments of two entries each. An entry is one block, and takes one read. */
 async function writeLog(t: TestContext, entryBytes = 1024 * 1024): Promise<string> {

@@ -3,17 +3,10 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { clientOf } from '../../harness/sdk/client/support.ts';
+import { assertRejected, backUp, newBackupPath } from '../../harness/backup/support.ts';
 import { ROOT, textOf } from '../../harness/manual/pages.ts';
 import { findBlock } from '../../harness/manual/production-machine.ts';
-import { assertRejected, backUp, newBackupPath } from '../../harness/backup/support.ts';
-import { CommandRun, runCommand } from '../../harness/support/command.ts';
-import { newDirectory } from '../../harness/support/directory.ts';
-import { type HasUrl, health, mustAppend, put } from '../../harness/support/http/client.ts';
-import { startCluster } from '../../harness/support/nodes/local.ts';
-import { processes } from '../../harness/support/nodes/processes.ts';
-import { commandOf, programOf } from '../../harness/support/runtime.ts';
-import { waitFor } from '../../harness/support/wait.ts';
+import { clientOf } from '../../harness/sdk/client/support.ts';
 import {
   daysLater,
   type GatewayRun,
@@ -23,6 +16,13 @@ import {
   startGateway,
   stopGateway,
 } from '../../harness/streams/gateway.ts';
+import { CommandRun, runCommand } from '../../harness/support/command.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
+import { type HasUrl, health, mustAppend, put } from '../../harness/support/http/client.ts';
+import { startCluster } from '../../harness/support/nodes/local.ts';
+import { processes } from '../../harness/support/nodes/processes.ts';
+import { commandOf, programOf } from '../../harness/support/runtime.ts';
+import { waitFor } from '../../harness/support/wait.ts';
 
 const GARBAGE = ['--garbage-bytes', '100000'];
 /** Runs before each command of the page's script. With `DAMAGE`, it damages the backup before `verify`. */

@@ -6,9 +6,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { clientOf } from '../../harness/sdk/client/support.ts';
+import { startGateway } from '../../harness/streams/gateway.ts';
 import { CommandRun } from '../../harness/support/command.ts';
 import { processes } from '../../harness/support/nodes/processes.ts';
-import { startGateway } from '../../harness/streams/gateway.ts';
 
 /** The suite's version is pinned. Its six subscription tests are skipped. */
 const TESTS = 332;

@@ -7,6 +7,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
+import { Dice, seeds } from '../../harness/server/support.ts';
 import { CommandApplier } from '../../src/lib/streams/command-applier.ts';
 import {
   type Command,
@@ -19,7 +20,6 @@ import {
 import type { Outcome } from '../../src/lib/streams/outcome.ts';
 import { takeSnapshot } from '../../src/lib/streams/snapshot.ts';
 import type { StateMachine } from '../../src/lib/streams/state-machine.ts';
-import { Dice, seeds } from '../../harness/server/support.ts';
 
 const PATHS = ['/a', '/b', '/c', '/d'];
 const LIMITS = [300_000, 500_000] as const;

@@ -1,8 +1,8 @@
 /** The log's size under fast writers, `MAX_LOG_BYTES` and `RETAIN_*`, and trims across a restart. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { ProblemError } from '../../src/client.ts';
 import { clientOf } from '../../harness/sdk/client/support.ts';
+import { senderTo, startGateway, untilLogged } from '../../harness/streams/gateway.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
 import { health, mustAppend } from '../../harness/support/http/client.ts';
 import { startCluster, startMembers } from '../../harness/support/nodes/local.ts';
@@ -10,7 +10,7 @@ import { freePort } from '../../harness/support/nodes/port.ts';
 import { processes } from '../../harness/support/nodes/processes.ts';
 import { range } from '../../harness/support/range.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { senderTo, startGateway, untilLogged } from '../../harness/streams/gateway.ts';
+import { ProblemError } from '../../src/client.ts';
 
 const KIB = 1024;
 

@@ -5,13 +5,13 @@ import { get, type IncomingMessage } from 'node:http';
 import { describe, it } from 'node:test';
 import { DurableStream, IdempotentProducer, stream } from '@durable-streams/client';
 import { clientOf } from '../../harness/sdk/client/support.ts';
+import { runStreams, startGateway, untilLogged } from '../../harness/streams/gateway.ts';
 import { messages, mustAppend } from '../../harness/support/http/client.ts';
 import { openRaw } from '../../harness/support/http/raw.ts';
 import { startCluster, startMaster, startMembers } from '../../harness/support/nodes/local.ts';
 import { freePort } from '../../harness/support/nodes/port.ts';
 import { range } from '../../harness/support/range.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { runStreams, startGateway, untilLogged } from '../../harness/streams/gateway.ts';
 
 const TEXT = { 'content-type': 'text/plain' };
 const put = (url: string, body = '', headers = {}) =>

@@ -4,9 +4,15 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import {
+  readReadiness,
+  runStreams,
+  senderTo,
+  startGateway,
+  untilLogged,
+} from '../../harness/streams/gateway.ts';
 import { startCluster } from '../../harness/support/nodes/local.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { readReadiness, runStreams, senderTo, startGateway, untilLogged } from '../../harness/streams/gateway.ts';
 
 async function startAndConnect(t: TestContext, args: readonly string[] = [], variables = {}) {
   const { master } = await startCluster(t, { count: 1 });

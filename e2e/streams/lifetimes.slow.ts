@@ -1,12 +1,7 @@
 /** Gateways with a new `--lifetime`, with and without `--renew-lifetimes`. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { startOldGateway } from '../../harness/streams/stored-streams.ts';
 import { missingHistory } from '../../harness/releases/history.ts';
-import { messages } from '../../harness/support/http/client.ts';
-import { startCluster } from '../../harness/support/nodes/local.ts';
-import { freePort } from '../../harness/support/nodes/port.ts';
-import { waitFor } from '../../harness/support/wait.ts';
 import {
   daysLater,
   listEvents,
@@ -17,6 +12,11 @@ import {
   stopGateway,
   untilLogged,
 } from '../../harness/streams/gateway.ts';
+import { startOldGateway } from '../../harness/streams/stored-streams.ts';
+import { messages } from '../../harness/support/http/client.ts';
+import { startCluster } from '../../harness/support/nodes/local.ts';
+import { freePort } from '../../harness/support/nodes/port.ts';
+import { waitFor } from '../../harness/support/wait.ts';
 
 /** A node with two streams of this lifetime, one stream with a TTL of a day, and no gateway. */
 async function storeStreams(t: TestContext, lifetime: string) {

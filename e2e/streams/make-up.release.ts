@@ -6,9 +6,9 @@ import { readFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
 import { parse } from 'yaml';
+import { Checkout } from '../../harness/deploy/checkout.ts';
 import { isInDepth } from '../../harness/support/depth.ts';
 import { freePorts } from '../../harness/support/nodes/port.ts';
-import { Checkout } from '../../harness/deploy/checkout.ts';
 
 const ORIGIN = 'http://127.0.0.1:8000';
 const SUGGESTS_APPEND = /\/messages|self-check|acceptance/;

@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { it } from 'node:test';
 import { runIn } from '../../harness/deploy/shop.ts';
 import { ROOT, textOf } from '../../harness/manual/pages.ts';
+import { startGateway } from '../../harness/streams/gateway.ts';
 import { CommandRun } from '../../harness/support/command.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
 import { startCluster } from '../../harness/support/nodes/local.ts';
-import { startGateway } from '../../harness/streams/gateway.ts';
 import { LOSSES, startLossyProxy } from './official-proxy.ts';
 
 const APP = 'e2e/streams/official-app';

@@ -7,11 +7,11 @@ import type { ServerResponse } from 'node:http';
 import { it, type TestContext } from 'node:test';
 import { BackoffDefaults, DurableStream } from '@durable-streams/client';
 import { textOf } from '../../harness/manual/pages.ts';
+import { type GatewayRun, senderTo, startGateway } from '../../harness/streams/gateway.ts';
 import { CommandRun } from '../../harness/support/command.ts';
 import { startProxy } from '../../harness/support/http/http-proxy.ts';
 import { startCluster } from '../../harness/support/nodes/local.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { type GatewayRun, senderTo, startGateway } from '../../harness/streams/gateway.ts';
 import { LOSSES, startLossyProxy } from './official-proxy.ts';
 
 const JSON_TYPE = { 'content-type': 'application/json' };

@@ -1,8 +1,8 @@
 /** A proxy that loses the response to an append, as when a gateway dies after it has stored it. */
 import type { ServerResponse } from 'node:http';
 import type { TestContext } from 'node:test';
-import { startProxy } from '../../harness/support/http/http-proxy.ts';
 import type { GatewayRun } from '../../harness/streams/gateway.ts';
+import { startProxy } from '../../harness/support/http/http-proxy.ts';
 
 /** What the client gets in place of the gateway's response. */
 export const LOSSES = {

@@ -7,9 +7,9 @@ import { it, mock, type TestContext } from 'node:test';
 import { YjsProvider } from '@durable-streams/y-durable-streams';
 import { YjsServer } from '@durable-streams/y-durable-streams/server';
 import { Doc } from 'yjs';
+import { senderTo, startGateway } from '../../harness/streams/gateway.ts';
 import { startCluster } from '../../harness/support/nodes/local.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { senderTo, startGateway } from '../../harness/streams/gateway.ts';
 
 interface DocumentOptions {
   readonly docId: string;

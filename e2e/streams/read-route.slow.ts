@@ -1,11 +1,11 @@
 /** At which node a gateway reads the log after a failure. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { senderTo, startGateway } from '../../harness/streams/gateway.ts';
 import { type HasUrl, setFaults } from '../../harness/support/http/client.ts';
 import { startProxy } from '../../harness/support/http/http-proxy.ts';
 import { startElected } from '../../harness/support/nodes/local.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { senderTo, startGateway } from '../../harness/streams/gateway.ts';
 
 /** Three members behind proxies. The first in `proxies` lags, and the second is the master's. */
 async function startLaggingFirst(t: TestContext) {

@@ -1,14 +1,14 @@
 /** Conditional appends of the client against real members whose master is killed, and against an older node. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { ConflictError, type ReplicatedLogClient } from '../../src/client.ts';
-import { splitIntoGroups } from '../../src/lib/sdk/client/append/bulk-builder.ts';
-import type { PendingAppend } from '../../src/lib/sdk/client/append/pending-append.ts';
 import { missingHistory } from '../../harness/releases/history.ts';
+import { clientOf, collected, RecordedTail } from '../../harness/sdk/client/support.ts';
 import { OldRelease } from '../../harness/support/nodes/old-release.ts';
 import { processes } from '../../harness/support/nodes/processes.ts';
 import { range } from '../../harness/support/range.ts';
-import { clientOf, collected, RecordedTail } from '../../harness/sdk/client/support.ts';
+import { ConflictError, type ReplicatedLogClient } from '../../src/client.ts';
+import { splitIntoGroups } from '../../src/lib/sdk/client/append/bulk-builder.ts';
+import type { PendingAppend } from '../../src/lib/sdk/client/append/pending-append.ts';
 
 /** Claims a name. Returns the seq of the message that has it, and whether that is this client's. */
 async function claim(client: ReplicatedLogClient, name: string, message: string) {

@@ -2,22 +2,6 @@
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
-import {
-  type AppendOptions,
-  ConflictError,
-  type Decision,
-  type Entry,
-  type LogReset,
-  ProblemError,
-  type ReadOptions,
-  type Receipt,
-  type Retry,
-} from '../../src/client.ts';
-import { serve } from '../../harness/server/replication/serve.ts';
-import { startProxy } from '../../harness/support/http/http-proxy.ts';
-import { startCluster, startMaster } from '../../harness/support/nodes/local.ts';
-import { range } from '../../harness/support/range.ts';
-import { waitFor } from '../../harness/support/wait.ts';
 import { startNodes } from '../../harness/sdk/client/layouts.ts';
 import {
   accept,
@@ -34,6 +18,22 @@ import {
   seqsOf,
   validateResponses,
 } from '../../harness/sdk/client/support.ts';
+import { serve } from '../../harness/server/replication/serve.ts';
+import { startProxy } from '../../harness/support/http/http-proxy.ts';
+import { startCluster, startMaster } from '../../harness/support/nodes/local.ts';
+import { range } from '../../harness/support/range.ts';
+import { waitFor } from '../../harness/support/wait.ts';
+import {
+  type AppendOptions,
+  ConflictError,
+  type Decision,
+  type Entry,
+  type LogReset,
+  ProblemError,
+  type ReadOptions,
+  type Receipt,
+  type Retry,
+} from '../../src/client.ts';
 
 const plainFetch = globalThis.fetch;
 validateResponses();

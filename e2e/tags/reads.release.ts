@@ -16,7 +16,12 @@ import {
   untilHealth,
 } from '../../harness/support/http/client.ts';
 import { follow } from '../../harness/support/http/events.ts';
-import { kill, startCluster, startElected, startRecovered } from '../../harness/support/nodes/local.ts';
+import {
+  kill,
+  startCluster,
+  startElected,
+  startRecovered,
+} from '../../harness/support/nodes/local.ts';
 import { processes } from '../../harness/support/nodes/processes.ts';
 import { SHORT_ELECTION_TIMEOUT } from '../../harness/support/nodes/timeouts.ts';
 import { range } from '../../harness/support/range.ts';

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { mustAppend, put } from '../../harness/support/http/client.ts';
 import { startCluster } from '../../harness/support/nodes/local.ts';
-import { assertAccessible } from './axe.ts';
 import { browserTest, open, skip } from '../../harness/ui/browser/browser.ts';
+import { assertAccessible } from './axe.ts';
 
 /** More messages than fit on screen, each too long for one line. */
 const MESSAGES = Array(300).fill('x'.repeat(300));

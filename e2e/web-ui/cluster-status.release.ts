@@ -2,7 +2,12 @@ import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { mustAppend, put, request } from '../../harness/support/http/client.ts';
-import { FAST, type RunningNode, startCluster, startRecovered } from '../../harness/support/nodes/local.ts';
+import {
+  FAST,
+  type RunningNode,
+  startCluster,
+  startRecovered,
+} from '../../harness/support/nodes/local.ts';
 import { processes } from '../../harness/support/nodes/processes.ts';
 import { SHORT_HEARTBEAT_TIMEOUT } from '../../harness/support/nodes/timeouts.ts';
 import { waitFor } from '../../harness/support/wait.ts';

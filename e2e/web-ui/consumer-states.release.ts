@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { describe, type TestContext } from 'node:test';
 import { assertStatus, mustAppend, post, put, request } from '../../harness/support/http/client.ts';
 import { startCluster } from '../../harness/support/nodes/local.ts';
-import { assertAccessible } from './axe.ts';
 import { browserTest, MOCKED, open, skip } from '../../harness/ui/browser/browser.ts';
 import type { LogPage } from '../../harness/ui/browser/page.ts';
+import { assertAccessible } from './axe.ts';
 
-/** See `accessibility.release.test.ts`. */
+/** See `accessibility.release.ts`. */
 const OPTIONS = { bypassCSP: true, tolerated: /400|503|\/health' .* blocked by CORS|ERR_FAILED/ };
 const LIMITS = { orderBy: 'tenant:', maxPerMinute: 1, maxPerKeyPerMinute: 1200 };
 const headers = { [MOCKED]: 'true' };

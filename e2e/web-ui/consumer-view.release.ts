@@ -4,11 +4,11 @@ import { describe, type TestContext } from 'node:test';
 import { assertStatus, mustAppend, post, put, request } from '../../harness/support/http/client.ts';
 import { startCluster } from '../../harness/support/nodes/local.ts';
 import { range } from '../../harness/support/range.ts';
-import { assertAccessible } from './axe.ts';
 import { browserTest, MOCKED, open, skip } from '../../harness/ui/browser/browser.ts';
+import { assertAccessible } from './axe.ts';
 import { shopEvents } from './shop.ts';
 
-/** See `accessibility.release.test.ts`. */
+/** See `accessibility.release.ts`. */
 const OPTIONS = { bypassCSP: true, tolerated: /400|503|\/health' .* blocked by CORS|ERR_FAILED/ };
 
 /** Opens the view of a consumer that has been delivered all of `count` messages. */

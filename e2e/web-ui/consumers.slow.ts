@@ -4,10 +4,10 @@ import { describe } from 'node:test';
 import { assertStatus, mustAppend, post, put } from '../../harness/support/http/client.ts';
 import { startCluster } from '../../harness/support/nodes/local.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { assertAccessible } from './axe.ts';
 import { browserTest, MOCKED, open, skip } from '../../harness/ui/browser/browser.ts';
+import { assertAccessible } from './axe.ts';
 
-/** See `accessibility.release.test.ts`. On a busy machine the master may also lose its quorum briefly. */
+/** See `accessibility.release.ts`. On a busy machine the master may also lose its quorum briefly. */
 const OPTIONS = { bypassCSP: true, tolerated: /404|503|\/health' .* blocked by CORS|ERR_FAILED/ };
 const ERROR = '<b>550</b> no such mailbox';
 

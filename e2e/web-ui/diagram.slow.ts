@@ -5,8 +5,8 @@ import { append, messages, mustAppend, setFaults } from '../../harness/support/h
 import { startCluster, startDegraded, startElected } from '../../harness/support/nodes/local.ts';
 import { SHORT_ELECTION_TIMEOUT } from '../../harness/support/nodes/timeouts.ts';
 import { NEVER_MS } from '../../harness/support/time.ts';
-import { assertAccessible } from './axe.ts';
 import { browserTest, open, skip } from '../../harness/ui/browser/browser.ts';
+import { assertAccessible } from './axe.ts';
 
 const WITH_FAULTS = { master: { FAULT_INJECTION: true } };
 /** On a busy machine the web UI may take the master for hung, and probe the secondaries. */

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { mustAppend } from '../../harness/support/http/client.ts';
 import { startCluster } from '../../harness/support/nodes/local.ts';
-import { assertAccessible } from './axe.ts';
 import { browserTest, open, skip } from '../../harness/ui/browser/browser.ts';
+import { assertAccessible } from './axe.ts';
 
 const STORED = '{"id":1234567890123456789,"2":10.10,"1":"\\u00e9<img src=x>","1":[-0,null,{}]}';
 const INDENTED = `{
@@ -19,7 +19,7 @@ const INDENTED = `{
 }`;
 /** Just under 1 MiB. */
 const LARGE = `["large",${'10.10,'.repeat(174_000)}1e400]`;
-/** See `accessibility.release.test.ts`. */
+/** See `accessibility.release.ts`. */
 const OPTIONS = {
   bypassCSP: true,
   permissions: ['clipboard-read', 'clipboard-write'],

@@ -6,8 +6,8 @@ import { assertStatus, mustAppend, post, put, request } from '../../harness/supp
 import { startCluster } from '../../harness/support/nodes/local.ts';
 import { range } from '../../harness/support/range.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { assertAccessible } from './axe.ts';
 import { browserTest, MOCKED, open, skip } from '../../harness/ui/browser/browser.ts';
+import { assertAccessible } from './axe.ts';
 
 const HOUR_MS = 3_600_000;
 const SECTION = '.message-states';

@@ -1,12 +1,6 @@
 /** Repairing a consumer in the web UI: the alert, its pending messages, and replays. */
 import assert from 'node:assert/strict';
 import { describe, type TestContext } from 'node:test';
-import {
-  OPEN_GUARANTEED,
-  OPEN_MAX,
-  TABLE_OPEN_MAX,
-} from '../../src/lib/protocol/consumers/limits.ts';
-import { explainStop } from '../../src/lib/server/consumers/status/warnings.ts';
 import { missingHistory } from '../../harness/releases/history.ts';
 import { assertStatus, mustAppend, post, put, request } from '../../harness/support/http/client.ts';
 import { startCluster } from '../../harness/support/nodes/local.ts';
@@ -14,8 +8,14 @@ import { PROCESSES } from '../../harness/support/nodes/node-process.ts';
 import { OldRelease } from '../../harness/support/nodes/old-release.ts';
 import { type Member, processes } from '../../harness/support/nodes/processes.ts';
 import { range } from '../../harness/support/range.ts';
-import { assertAccessible } from './axe.ts';
 import { browserTest, MOCKED, open, skip } from '../../harness/ui/browser/browser.ts';
+import {
+  OPEN_GUARANTEED,
+  OPEN_MAX,
+  TABLE_OPEN_MAX,
+} from '../../src/lib/protocol/consumers/limits.ts';
+import { explainStop } from '../../src/lib/server/consumers/status/warnings.ts';
+import { assertAccessible } from './axe.ts';
 import { startByPath } from './proxy.ts';
 
 const HOUR_MS = 3_600_000;

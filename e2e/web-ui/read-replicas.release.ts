@@ -8,8 +8,8 @@ import type { Page } from 'playwright-core';
 import { mustAppend } from '../../harness/support/http/client.ts';
 import { type Member, processes } from '../../harness/support/nodes/processes.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { assertAccessible } from './axe.ts';
 import { browserTest, open, skip } from '../../harness/ui/browser/browser.ts';
+import { assertAccessible } from './axe.ts';
 
 /** No election, however long the browser stalls the members. */
 const LONG_TIMEOUTS = { ELECTION_TIMEOUT_MS: 30_000 };

@@ -6,8 +6,8 @@ import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { mustAppend } from '../../harness/support/http/client.ts';
 import { startCluster, startSecondary } from '../../harness/support/nodes/local.ts';
-import { assertAccessible } from './axe.ts';
 import { browserTest, open, skip } from '../../harness/ui/browser/browser.ts';
+import { assertAccessible } from './axe.ts';
 
 const NODE_DOWN = { tolerated: /ERR_|Failed to load|Content Security Policy/ };
 

@@ -5,8 +5,8 @@ import { append, assertStatus, mustAppend, post, put } from '../../harness/suppo
 import { newDiskCluster, startRecovered } from '../../harness/support/nodes/local.ts';
 import { PROCESSES, SMALL_DISK } from '../../harness/support/nodes/node-process.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { assertAccessible } from './axe.ts';
 import { browserTest, open, skip } from '../../harness/ui/browser/browser.ts';
+import { assertAccessible } from './axe.ts';
 
 const PHONE = { bypassCSP: true, viewport: { width: 320, height: 700 } };
 /** Messages that count 100 bytes each. */

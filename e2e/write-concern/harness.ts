@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { setMaxListeners } from 'node:events';
 import type { TestContext } from 'node:test';
-import { ReplicatedLogClient } from '../../src/client.ts';
 import { type HasUrl, mustAppend } from '../../harness/support/http/client.ts';
 import { DEADLINE_MS, explainWith, waitFor } from '../../harness/support/wait.ts';
+import { ReplicatedLogClient } from '../../src/client.ts';
 import { CellRun } from './cell-run.ts';
 import { type Cluster, startCluster } from './cluster.ts';
 import { type Column, NO_LIMIT, type Row } from './table.ts';

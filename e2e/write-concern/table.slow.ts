@@ -5,9 +5,9 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { skip as skipWithoutBrowser } from '../../harness/ui/browser/browser.ts';
 import { EXAMPLES, skip as skipWithoutPython } from '../../harness/python/support.ts';
 import { missingHistory, releasedFolder } from '../../harness/releases/history.ts';
+import { skip as skipWithoutBrowser } from '../../harness/ui/browser/browser.ts';
 import { describeAll, findFailedWrites, findFalseSuccesses } from './harness.ts';
 import { CLI_ROWS } from './rows/cli.ts';
 import { CLIENT_ROWS } from './rows/client.ts';

@@ -10,8 +10,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type Delivery, PermanentError, ReplicatedLogClient, Snooze } from '../../src/client.ts';
 import { python } from '../python/support.ts';
 import { type HasUrl, health, messages, request } from '../support/http/client.ts';
-import { LOCAL, type Member, type Members } from '../support/nodes/local.ts';
 import { TestCluster } from '../support/nodes/checked-cluster.ts';
+import { LOCAL, type Member, type Members } from '../support/nodes/local.ts';
 import { FAST, SHORT_ELECTION_TIMEOUT } from '../support/nodes/timeouts.ts';
 import { explainWith, waitFor } from '../support/wait.ts';
 

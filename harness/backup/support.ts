@@ -11,8 +11,8 @@ import type { RestoreResult } from '../../src/lib/backup/restore.ts';
 import { CommandRun, runCommand } from '../support/command.ts';
 import { newDirectory } from '../support/directory.ts';
 import { type HasUrl, mustAppend, request } from '../support/http/client.ts';
-import { LOCAL } from '../support/nodes/local.ts';
 import { TestCluster } from '../support/nodes/checked-cluster.ts';
+import { LOCAL } from '../support/nodes/local.ts';
 import { ELECTION, FAST } from '../support/nodes/timeouts.ts';
 import { programOf } from '../support/runtime.ts';
 

@@ -19,10 +19,7 @@ const NOT_RUNNABLE: readonly [RegExp, string][] = [
     /^(?:cp -R|node) node_modules\//,
     'e2e/package/examples.release.ts runs it in an installed package',
   ],
-  [
-    /^npm run documents$/,
-    'e2e/outbox/sql-example.release.ts runs it in an installed package',
-  ],
+  [/^npm run documents$/, 'e2e/outbox/sql-example.release.ts runs it in an installed package'],
   [
     /install .*\.tgz\b|^npx -p /,
     'it needs a registry; e2e/package/package.slow.ts installs the package',

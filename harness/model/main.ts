@@ -23,7 +23,8 @@ const IS_FULL = isOn('FULL');
 function selectChecks(): Check[] {
   const all = [...RECOVERY_CHECKS, ...MEMBERSHIP_CHECKS];
   const matching = all.filter(({ name }) => name.includes(ONLY));
-  if (matching.length === 0) stop(`no check has '${ONLY}' in its name; see test/harness/model/*/checks.ts`);
+  if (matching.length === 0)
+    stop(`no check has '${ONLY}' in its name; see harness/model/*/checks.ts`);
   const selected = matching.filter(({ isLong }) => IS_FULL || !isLong);
   if (selected.length === 0) stop(`only long checks have '${ONLY}' in their name; add FULL=1`);
   return selected;

@@ -129,7 +129,7 @@ async function main(): Promise<number> {
   const mutants = MUTANTS.filter(({ name, simulator = 'features' }) =>
     `${simulator}: ${name}`.includes(ONLY),
   );
-  if (mutants.length === 0) stop(`no mutant has '${ONLY}' in its name; see test/harness/mutants/`);
+  if (mutants.length === 0) stop(`no mutant has '${ONLY}' in its name; see harness/mutants/`);
   const problems = mutants.map(validateMutant).filter((problem) => problem !== null);
   for (const problem of problems) console.log(problem);
   if (problems.length > 0) return 1;

@@ -94,7 +94,7 @@ export class Workspace {
     isLast: (result: SeedResult) => boolean,
   ): Promise<SeedResult[]> {
     const entry = simulator === 'elections/small' ? 'elections/small/worlds.ts' : 'kinds.ts';
-    const bundle = await this.#bundle(`test/harness/simulator/${entry}`);
+    const bundle = await this.#bundle(`harness/simulator/${entry}`);
     this.#worker ??= await this.#bundle('harness/mutants/worker.ts');
     const child = fork(this.#worker, [bundle, simulator], {
       execArgv: [],

@@ -90,6 +90,7 @@ export type Format = keyof typeof FORMATS;
 
 /** The reason to skip tests of earlier releases, or false if their commits are available. */
 export const missingHistory = skipReason(resolveCommit(RELEASED));
+if (missingHistory && isAllReleases) throw new Error(`${missingHistory}; fetch the whole history`);
 
 /** The commit of a release. Returns a commit id unchanged, and throws for any other string. */
 export function resolveCommit(revision: string): string {

@@ -23,10 +23,10 @@ case "${1:-}" in
     for part in --uncounted --simulations --releases --docker --soak; do npm test --silent -- "$part"; done
     ;;
   --core)
-    measure "{$(node -p "require('./test/support/imports.ts').listCoreSources().join()")}" \
+    measure "{$(node -p "require('./harness/support/imports.ts').listCoreSources().join()")}" \
       node --test --test-concurrency="$(node -p 'os.availableParallelism()')" --test-timeout=1200000 \
       --test-reporter=dot --test-reporter-destination=stdout --test-reporter=tap --test-reporter-destination=coverage/core.tap \
-      $(node -p "require('./test/runner/selection.ts').selectFiles('--core').join(' ')")
+      $(node -p "require('./harness/runner/selection.ts').selectFiles('--core').join(' ')")
     # The totals, as `npm test` prints them.
     awk '/^# / { n[$2] = $3 } END { printf "%d passed, %d failed, %d skipped\n", n["pass"], n["fail"], n["skipped"] }' coverage/core.tap
     node harness/runner/coverage-check.mjs --core

@@ -1,9 +1,9 @@
 /**
- * Which test files each part of the suite runs. A file's name shows its tier:
+ * Which test files each part of the suite runs. A file's path shows its tier:
  *
- *     x.test.ts           `make test`, CI and the release check
- *     x.slow.test.ts      CI and the release check
- *     x.release.test.ts   only the release check
+ *     test/…/x.test.ts     `node --test`, `make test`, CI and the release check
+ *     e2e/…/x.slow.ts      CI and the release check
+ *     e2e/…/x.release.ts   only the release check
  *
  * The lists contain path prefixes.
  */
@@ -28,42 +28,56 @@ const DETERMINISTIC = [
   'test/lib/server/wire/',
   'test/harness/mutants/',
   'test/harness/simulator/',
+  'e2e/simulations/',
+  'e2e/appends/fast-path.',
 ];
 
 /** The steps of `make release-check` that run test files. A file is in the first that matches. */
 const AREAS = {
-  simulations: ['test/harness/simulator/'],
-  releases: ['test/harness/releases/'],
-  docker: ['e2e/deployment/docker.', 'e2e/deployment/starts/compose.'],
+  simulations: inE2e('simulations'),
+  releases: inE2e('compatibility/own-tests'),
+  docker: ['e2e/deployment/docker.release.', 'e2e/deployment/starts/compose.'],
   swarm: ['e2e/deployment/starts/swarm.'],
   soak: ['e2e/deployment/docker-variants.', 'e2e/package/git-address.'],
-  storage: ['test/lib/server/storage/', 'test/cluster/', 'e2e/backup/'],
-  compatibility: ['e2e/compatibility/', 'e2e/compatibility/upgrades/'],
-  clients: ['test/client/', 'e2e/cli/', 'e2e/start-log/'],
-  processes: ['test/', 'e2e/streams/'],
-  browser: ['e2e/web-ui/'],
-  manual: ['test/docs/', 'e2e/course/'],
-  deployment: ['test/deploy/'],
-  neighbours: ['test/neighbours/'],
-  platforms: ['e2e/platforms/'],
-  units: ['test/'],
+  storage: ['test/lib/server/storage/', ...inE2e('storage', 'backup')],
+  compatibility: inE2e('compatibility'),
+  clients: [
+    ...['test/lib/sdk/client/', 'test/lib/sdk/events/', 'test/python/'],
+    ...inE2e('client', 'tags', 'jobs', 'entities', 'python', 'cli', 'start-log'),
+  ],
+  processes: [
+    'test/cluster/',
+    ...inE2e('appends', 'reads', 'write-concern', 'replication', 'elections', 'consumers'),
+    ...inE2e('http', 'monitoring', 'runtime', 'streams'),
+  ],
+  browser: inE2e('web-ui'),
+  manual: ['test/docs/', ...inE2e('manual', 'course')],
+  deployment: ['test/deploy/', ...inE2e('deployment', 'kubernetes', 'package')],
+  neighbours: inE2e('outbox', 'read-models', 'proxies', 'nextjs'),
+  platforms: inE2e('platforms'),
+  units: ['test/', 'e2e/'],
 };
 type Area = keyof typeof AREAS;
 
-/** Their slow files run apart from others: they keep all cores busy, or add a network, which fails a browser's requests. */
+/** Their files run apart from others: they keep all cores busy, or add a network, which fails a browser's requests. */
 const EXCLUSIVE: readonly Area[] = ['simulations', 'releases', 'docker', 'soak', 'swarm'];
 
 /** `make test-all` runs these without coverage, because other tests cover the same lines. */
-const UNCOUNTED = /^test\/(compatibility|deploy|docs|neighbours|platforms)\//;
+const UNCOUNTED = [
+  ...[AREAS.compatibility, AREAS.deployment, AREAS.manual, AREAS.platforms].flat(),
+  ...inE2e('proxies', 'nextjs'),
+];
+
+const TEST_FILE = /\.(?:test|slow|release)\.ts$|\.test\.mjs$/;
 
 /** The selections across areas. */
 const PARTS = {
   quick: isQuick,
-  gate: (file) => file.endsWith('.slow.test.ts') && !isExclusive(file),
+  gate: (file) => file.endsWith('.slow.ts') && !isExclusive(file),
   core: (file) => isListed(file, CORE),
   'quick-without-core': (file) => isQuick(file) && !isListed(file, CORE),
-  counted: (file) => !UNCOUNTED.test(file) && !isExclusive(file),
-  uncounted: (file) => UNCOUNTED.test(file) && !isExclusive(file),
+  counted: (file) => !isListed(file, UNCOUNTED) && !isExclusive(file),
+  uncounted: (file) => isListed(file, UNCOUNTED) && !isExclusive(file),
 } satisfies Record<string, (file: string) => boolean>;
 type Part = keyof typeof PARTS | Area;
 /** The argument of `npm test` that selects a part. */
@@ -89,7 +103,7 @@ function resolveArgument(argument: string): string[] {
 
 export function selectFiles(flag: Flag): string[] {
   const part = flag.slice('--'.length);
-  const all = listTests('test');
+  const all = ['test', 'e2e'].flatMap(listTests);
   if (part in PARTS) return all.filter(PARTS[part as keyof typeof PARTS]);
   return all.filter((file) => findArea(file) === part);
 }
@@ -101,12 +115,16 @@ export function mayRerun(file: string): boolean {
 
 export function findArea(file: string): Area {
   const area = (Object.keys(AREAS) as Area[]).find((name) => isListed(file, AREAS[name]));
-  return area === undefined || (EXCLUSIVE.includes(area) && isQuick(file)) ? 'units' : area;
+  return area ?? 'units';
+}
+
+function inE2e(...features: string[]): string[] {
+  return features.map((feature) => `e2e/${feature}/`);
 }
 
 function listTests(folder: string): string[] {
   const names = readdirSync(folder, { recursive: true, encoding: 'utf8' });
-  const tests = names.filter((name) => name.endsWith('.test.ts'));
+  const tests = names.filter((name) => TEST_FILE.test(name) && !name.includes('node_modules'));
   return tests.map((name) => normalizePath(join(folder, name))).sort();
 }
 
@@ -116,7 +134,7 @@ function normalizePath(path: string): string {
 }
 
 function isQuick(file: string): boolean {
-  return !/\.(slow|release)\.test\.ts$/.test(file);
+  return file.startsWith('test/');
 }
 
 function isExclusive(file: string): boolean {

@@ -9,6 +9,8 @@ import { endTogether } from './end-together.mjs';
 
 // Tests and their nodes inherit it, and so compile each source only once.
 process.env.NODE_COMPILE_CACHE ??= resolve('node_modules/.cache/v8');
+// `test/stock-command.test.mjs` must not hand over to the runner again.
+process.env.TEST_RUNNER = '1';
 await endTogether(chooseNode);
 await import('./main.ts');
 

@@ -11,15 +11,15 @@ const QUICK_SEED_MAX = 2;
 
 /** For `simulator.test.ts`, which `make test` runs. */
 export const QUICK_SEEDS = range(1, QUICK_SEED_MAX);
-/** For `seeds.slow.test.ts`. Seed 167 adds `bulk-append-retried`. */
+/** For `seeds.slow.ts`. Seed 167 adds `bulk-append-retried`. */
 export const THOROUGH_SEEDS = isInDepth
   ? [...range(QUICK_SEED_MAX + 1, 150), 167]
   : range(QUICK_SEED_MAX + 1, QUICK_SEED_MAX + 20);
-/** For `workloads.slow.test.ts`: seeds with tags and consumers. */
+/** For `workloads.slow.ts`: seeds with tags and consumers. */
 export const WORKLOAD_SEEDS = workloadSeeds(isInDepth ? 30 : 10);
-/** For `delays.slow.test.ts`: seeds with delays, pauses and resets. */
+/** For `delays.slow.ts`: seeds with delays, pauses and resets. */
 export const DELAY_SEEDS = delaySeeds(isInDepth ? 9 : 3);
-/** For `delays.slow.test.ts` too: seeds that add replays, retries, discards and new filters. */
+/** For `delays.slow.ts` too: seeds that add replays, retries, discards and new filters. */
 export const REPLAY_SEEDS = replaySeeds(isInDepth ? 9 : 2);
-/** For `delays.slow.test.ts` too: seeds that add rate limits, and read the workers' status. */
+/** For `delays.slow.ts` too: seeds that add rate limits, and read the workers' status. */
 export const RATE_SEEDS = rateSeeds(isInDepth ? 9 : 1);

@@ -2,15 +2,9 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import { releasedProgram, supports } from '../releases/history.ts';
-import {
-  type GatewayRun,
-  senderTo,
-  startGateway,
-  stopGateway,
-  untilLogged,
-} from './gateway.ts';
 import { CommandRun } from '../support/command.ts';
 import { type HasUrl, messages } from '../support/http/client.ts';
+import { type GatewayRun, senderTo, startGateway, stopGateway, untilLogged } from './gateway.ts';
 
 const GARBAGE_BYTES = 100_000;
 const JSON_TYPE = { 'content-type': 'application/json' };

@@ -1,7 +1,13 @@
 /** `blocked` in a master's `/health`: the seqs that clients wait for. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { append, health, mustAppend, post, untilHealth } from '../../harness/support/http/client.ts';
+import {
+  append,
+  health,
+  mustAppend,
+  post,
+  untilHealth,
+} from '../../harness/support/http/client.ts';
 import { startDegraded } from '../../harness/support/nodes/local.ts';
 
 describe('blocked appends in /health', () => {

@@ -1,7 +1,13 @@
 /** The deduplication exercise from the docs, on real nodes. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { append, messages, mustAppend, request, setFaults } from '../../harness/support/http/client.ts';
+import {
+  append,
+  messages,
+  mustAppend,
+  request,
+  setFaults,
+} from '../../harness/support/http/client.ts';
 import { type RunningNode, startCluster } from '../../harness/support/nodes/local.ts';
 import { waitFor } from '../../harness/support/wait.ts';
 

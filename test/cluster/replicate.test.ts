@@ -1,6 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { acks, frameOf, health, messages, replicate, request } from '../../harness/support/http/client.ts';
+import {
+  acks,
+  frameOf,
+  health,
+  messages,
+  replicate,
+  request,
+} from '../../harness/support/http/client.ts';
 import { openRaw } from '../../harness/support/http/raw.ts';
 import { ENDLESS_DRAIN, stopWithoutDrain } from '../../harness/support/nodes/drain.ts';
 import { startSecondary } from '../../harness/support/nodes/local.ts';

@@ -1,26 +1,37 @@
-/** The exit code of `.ci/release-check` on a machine without Docker and Kubernetes. */
+/** The exit code of `.ci/release-check`, in a folder without git history, Docker and Kubernetes. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { cpSync, writeFileSync } from 'node:fs';
+import { cpSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { ROOT } from '../../harness/manual/pages.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
 
-/** Replaces the installations, and every `make` target succeeds. */
+/** Replaces the installations, and every test and `make` target succeeds. Only the step `units` has a flaky file. */
 const STUBS = `
 install_tools() { :; }
 use_pinned_node() { :; }
 make() { :; }
+npm() { [ "\${*: -1}" != --units ] || echo 'flaky: test/x.test.ts'; }
 docker() { return 1; }
 `;
 
-function runReleaseCheck(t: TestContext, variables: Record<string, string>) {
-  const scripts = join(newDirectory(t), '.ci');
+function runReleaseCheck(
+  t: TestContext,
+  variables: Record<string, string>,
+  project = createProject(t),
+) {
+  const env = { PATH: process.env.PATH, ...variables };
+  return spawnSync('bash', [join(project, '.ci/release-check')], { env, encoding: 'utf8' });
+}
+
+function createProject(t: TestContext): string {
+  const project = newDirectory(t);
+  const scripts = join(project, '.ci');
+  symlinkSync(join(ROOT, 'harness'), join(project, 'harness'));
   cpSync(join(ROOT, '.ci'), scripts, { recursive: true });
   writeFileSync(join(scripts, 'tools.sh'), STUBS);
-  const env = { PATH: process.env.PATH, ...variables };
-  return spawnSync('bash', [join(scripts, 'release-check')], { env, encoding: 'utf8' });
+  return project;
 }
 
 describe('the release check', () => {
@@ -31,6 +42,23 @@ describe('the release check', () => {
       assert.match(stdout, new RegExp(`^failed step: ${step} \\(it could not run: no `, 'm'));
     });
   }
+
+  for (const step of ['compatibility', 'release-tests']) {
+    it(`exits with 1 if ${step} lacks the commits of the releases`, (t) => {
+      const { status, stdout } = runReleaseCheck(t, { STEPS: step });
+      assert.equal(status, 1);
+      assert.match(stdout, new RegExp(`^failed step: ${step} .*lacks the commits`, 'm'));
+    });
+  }
+
+  it('exits with 1 after a flaky file, and resumes only that step', (t) => {
+    const project = createProject(t);
+    const { status, stdout } = runReleaseCheck(t, { STEPS: 'units storage' }, project);
+    assert.equal(status, 1);
+    assert.deepEqual(stdout.match(/^failed step: .*/gm), ['failed step: units (a file is flaky)']);
+    const resumed = runReleaseCheck(t, { STEPS: 'units storage', RESUME: '1' }, project);
+    assert.deepEqual(resumed.stdout.match(/\w+(?= \(passed earlier)/g), ['storage']);
+  });
 
   it('exits with 1 if a cluster has no images for the upgrades', (t) => {
     const { status, stdout } = runReleaseCheck(t, { STEPS: 'kubernetes', CONTEXT: 'kind' });

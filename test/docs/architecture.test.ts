@@ -3,8 +3,8 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { findImported, listCoreSources, readImports } from '../../harness/support/imports.ts';
 import { rowsUnder, textOf } from '../../harness/manual/pages.ts';
+import { findImported, listCoreSources, readImports } from '../../harness/support/imports.ts';
 
 const PAGE = 'docs/internals/architecture.md';
 const PROTOCOL = /^src\/lib\/protocol\//;

@@ -6,10 +6,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { FEATURE_GUARANTEES, GUARANTEES, parseProof } from '../../harness/guarantees.ts';
+import { anchorsOf, textOf } from '../../harness/manual/pages.ts';
 import { MUTANTS } from '../../harness/mutants/mutants.ts';
 import { selectFiles } from '../../harness/runner/selection.ts';
 import { INVARIANTS, type InvariantId } from '../../harness/simulator/checks/invariant-ids.ts';
-import { anchorsOf, textOf } from '../../harness/manual/pages.ts';
 
 const PAGE = 'docs/guarantees.md';
 /** The sections of that page that promise nothing, or only link to other pages. */

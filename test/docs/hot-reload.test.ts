@@ -1,11 +1,11 @@
 /** Runs the example of docs/build/jobs.md twice, as a development server does at a hot reload. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { EventLog, event } from '../../src/events.ts';
+import { textOf } from '../../harness/manual/pages.ts';
 import { clientOf } from '../../harness/sdk/client/support.ts';
 import { startMaster } from '../../harness/support/nodes/local.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { textOf } from '../../harness/manual/pages.ts';
+import { EventLog, event } from '../../src/events.ts';
 
 const [, EXAMPLE = ''] =
   /## Hot reloads\n.*?```ts\n(.*?)```/s.exec(textOf('docs/build/jobs.md')) ?? [];

@@ -5,8 +5,13 @@ import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { describe, it } from 'node:test';
-import { missingHistory, RELEASES, releasedText, resolveCommit } from '../../harness/releases/history.ts';
 import { anchorsOf, PAGES, ROOT, textOf } from '../../harness/manual/pages.ts';
+import {
+  missingHistory,
+  RELEASES,
+  releasedText,
+  resolveCommit,
+} from '../../harness/releases/history.ts';
 
 const ALL = [...PAGES, 'CHANGELOG.md'];
 const INDEX = 'docs/README.md';

@@ -4,6 +4,11 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { examplesOf } from '../../harness/manual/examples.ts';
+import { isRunnable } from '../../harness/manual/page-runner.ts';
+import { PAGES, rowsUnder, textOf } from '../../harness/manual/pages.ts';
+import { PAGES_WITH_TABLES, pageWithTables } from '../../harness/manual/tables.ts';
+import { DOCUMENT } from '../../harness/openapi/document.ts';
 import { KEY_LENGTH_MAX } from '../../src/lib/protocol/appends/key-rules.ts';
 import * as wireLimits from '../../src/lib/protocol/limits.ts';
 import { PROBLEMS } from '../../src/lib/protocol/problems.ts';
@@ -13,11 +18,6 @@ import { mayTakeOver } from '../../src/lib/server/core/recovery/completeness.ts'
 import * as httpLimits from '../../src/lib/server/http/limits.ts';
 import * as replicationLimits from '../../src/lib/server/replication/limits.ts';
 import { LOG_UNREAD_BYTES_MAX } from '../../src/lib/server/runtime/logging/logger.ts';
-import { DOCUMENT } from '../../harness/openapi/document.ts';
-import { examplesOf } from '../../harness/manual/examples.ts';
-import { isRunnable } from '../../harness/manual/page-runner.ts';
-import { PAGES, rowsUnder, textOf } from '../../harness/manual/pages.ts';
-import { PAGES_WITH_TABLES, pageWithTables } from '../../harness/manual/tables.ts';
 
 const PROTOCOL = textOf('docs/reference/http-api.md');
 const LIMITS = textOf('docs/reference/limits.md');

@@ -5,12 +5,12 @@ import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
 import { transformSync } from 'esbuild';
-import { ReplicatedLogClient } from '../../src/client.ts';
-import { EventLog, event } from '../../src/events.ts';
+import { readSection, textOf } from '../../harness/manual/pages.ts';
 import { clientOf } from '../../harness/sdk/client/support.ts';
 import { startMaster } from '../../harness/support/nodes/local.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { readSection, textOf } from '../../harness/manual/pages.ts';
+import { ReplicatedLogClient } from '../../src/client.ts';
+import { EventLog, event } from '../../src/events.ts';
 
 const HOUR_MS = 3_600_000;
 const [SOURCE = ''] = textOf('examples/webhooks.ts').split('// The rest is a demonstration');

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { SETTING_NAMES, SETTINGS } from '../../src/lib/protocol/consumers/settings.ts';
 import { textOf } from '../../harness/manual/pages.ts';
+import { SETTING_NAMES, SETTINGS } from '../../src/lib/protocol/consumers/settings.ts';
 
 const { schemas } = JSON.parse(textOf('src/lib/server/api/openapi.json')).components;
 

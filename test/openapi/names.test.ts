@@ -5,9 +5,9 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { it } from 'node:test';
-import { PROBLEMS } from '../../src/lib/protocol/problems.ts';
 import { ROOT, textOf } from '../../harness/manual/pages.ts';
 import { DOCUMENT, objects } from '../../harness/openapi/document.ts';
+import { PROBLEMS } from '../../src/lib/protocol/problems.ts';
 
 const OBJECTS = [...objects(DOCUMENT)].map(([, value]) => value);
 /** A string with a prefix of our own headers, or any name that is read from `headers`. */
@@ -33,7 +33,10 @@ it('describes every header of our own that nodes read or send', () => {
     value.in === 'header' ? [value.name] : Object.keys(value.headers ?? {}),
   ).map((name) => name.toLowerCase());
   const known = new Set([...described, ...Object.keys(PROBLEMS), ...OTHER_STRINGS]);
-  const found = findInSources(['api', 'http', 'wire', 'replication'], HEADER);
+  const found = findInSources(
+    ['protocol', 'server/api', 'server/http', 'server/wire', 'server/replication'],
+    HEADER,
+  );
   const used = new Set(found.map((name) => name.toLowerCase()));
   assert(used.size > 40, `${used.size} headers`);
   const missing = [...used].filter((name) => !known.has(name) && !STANDARD_HEADER.test(name));
@@ -42,7 +45,7 @@ it('describes every header of our own that nodes read or send', () => {
 
 it('describes every field that the decoders read', () => {
   const described = new Set(OBJECTS.flatMap(({ properties = {} }) => Object.keys(properties)));
-  const lists = findInSources(['wire'], FIELDS);
+  const lists = findInSources(['protocol', 'server/wire'], FIELDS);
   const used = new Set(lists.flatMap((list) => list.match(/(?<=(?:^|,)\s*)\w+/g) ?? []));
   assert(used.size > 60, `${used.size} fields`);
   const missing = [...used].filter((name) => !described.has(name));

@@ -6,12 +6,12 @@ import assert from 'node:assert/strict';
 import http from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
 import { exchange } from '../../harness/fuzz/exchange.ts';
+import { checkResponse } from '../../harness/openapi/responses.ts';
 import { listen } from '../../harness/server/http/listen.ts';
 import { request } from '../../harness/support/http/client.ts';
 import { EventReader } from '../../harness/support/http/events.ts';
 import { realPorts, schemaViolations } from '../../harness/support/http/response-validation.ts';
 import { validatingFetch } from '../../harness/support/http/validating-fetch.ts';
-import { checkResponse } from '../../harness/openapi/responses.ts';
 
 interface TestResponse {
   readonly method: string;

@@ -1,9 +1,15 @@
 /** In `examples/log.py`, an age means the time of the call, however long the call retries. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parseAge } from '../../src/lib/protocol/encoding/parse-time.ts';
-import { fakeNode, type Handler, inTurn, json, rejectWith } from '../../harness/sdk/client/support.ts';
 import { python, skip } from '../../harness/python/support.ts';
+import {
+  fakeNode,
+  type Handler,
+  inTurn,
+  json,
+  rejectWith,
+} from '../../harness/sdk/client/support.ts';
+import { parseAge } from '../../src/lib/protocol/encoding/parse-time.ts';
 
 /** Only a backoff advances the clock, by a minute. */
 const PRELUDE = `

@@ -1,9 +1,9 @@
 /** What the Python worker gives each handler, and reports between handlers. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { python, skip } from '../../harness/python/support.ts';
 import { deliver, scriptedNode } from '../../harness/sdk/client/consume/fake-node.ts';
 import { json } from '../../harness/sdk/client/support.ts';
-import { python, skip } from '../../harness/python/support.ts';
 
 /** Prints the tenant with which each of two handlers starts. */
 const PROGRAM = `

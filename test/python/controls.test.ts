@@ -1,11 +1,11 @@
 /** Pauses, resets and snoozes in `examples/log.py`, beyond the scenarios that all workers share. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { startRecovered } from '../../harness/support/nodes/local.ts';
+import { python, skip } from '../../harness/python/support.ts';
 import { startLossyProxy } from '../../harness/sdk/client/lossy-proxy.ts';
 import { clientOf, fakeNode, rejectWith, seqsOf } from '../../harness/sdk/client/support.ts';
 import { startOlderProxy } from '../../harness/sdk/workers/older-proxy.ts';
-import { python, skip } from '../../harness/python/support.ts';
+import { startRecovered } from '../../harness/support/nodes/local.ts';
 
 const PRELUDE = `
 from datetime import datetime, timedelta, timezone

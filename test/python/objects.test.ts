@@ -1,12 +1,12 @@
 /** How the Python client's objects fit into a program: subclasses, pickling, tuples and TLS contexts. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { python, skip } from '../../harness/python/support.ts';
 import { Authority } from '../../harness/support/http/certificates.ts';
 import { startRecovered } from '../../harness/support/nodes/local.ts';
 import { freePort } from '../../harness/support/nodes/port.ts';
 import { processes } from '../../harness/support/nodes/processes.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { python, skip } from '../../harness/python/support.ts';
 
 /** Do not add a name: a subclass may have it. New state belongs in `_ClientState`. */
 const PRIVATE_NAMES =

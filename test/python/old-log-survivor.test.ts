@@ -1,9 +1,9 @@
 /** The Python client among nodes with different logs, as after a restore that has left a node out. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { waitFor } from '../../harness/support/wait.ts';
-import { fakeNode, json } from '../../harness/sdk/client/support.ts';
 import { python, skip } from '../../harness/python/support.ts';
+import { fakeNode, json } from '../../harness/sdk/client/support.ts';
+import { waitFor } from '../../harness/support/wait.ts';
 
 const reason = 'log-mismatch: this node has the log old';
 const OLD = { logId: 'old', epoch: 7, length: 9000 };

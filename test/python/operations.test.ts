@@ -1,10 +1,10 @@
 /** Replays, pending messages and new filters in `examples/log.py`. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { startRecovered } from '../../harness/support/nodes/local.ts';
+import { python, skip } from '../../harness/python/support.ts';
 import { startLossyProxy } from '../../harness/sdk/client/lossy-proxy.ts';
 import { fakeNode, rejectWith } from '../../harness/sdk/client/support.ts';
-import { python, skip } from '../../harness/python/support.ts';
+import { startRecovered } from '../../harness/support/nodes/local.ts';
 
 const PRELUDE = `
 import warnings

@@ -1,12 +1,12 @@
 /** The options that only Python has: `timeout`, the module's settings, and the variables of its command. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { EXAMPLES, PYTHON, python, skip } from '../../harness/python/support.ts';
+import { startPython } from '../../harness/sdk/client/options/support.ts';
+import { accept, fakeNode, inTurn, rejectWith } from '../../harness/sdk/client/support.ts';
 import { CommandRun } from '../../harness/support/command.ts';
 import { startDegraded, startRecovered } from '../../harness/support/nodes/local.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { EXAMPLES, PYTHON, python, skip } from '../../harness/python/support.ts';
-import { accept, fakeNode, inTurn, rejectWith } from '../../harness/sdk/client/support.ts';
-import { startPython } from '../../harness/sdk/client/options/support.ts';
 
 /** Only a backoff advances the clock, by an hour. */
 const HOURLY_CLOCK = `

@@ -1,8 +1,8 @@
 /** A worker's results, in subclasses of the Python client that override `append`. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { startCluster } from '../../harness/support/nodes/local.ts';
 import { python, skip } from '../../harness/python/support.ts';
+import { startCluster } from '../../harness/support/nodes/local.ts';
 
 /** These get the result, and store it in upper case. */
 const CALLED = [

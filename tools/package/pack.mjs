@@ -22,7 +22,7 @@ const isPacked = (/** @type {string} */ path) => basename(path) !== 'node_module
 
 /** The package omits the sources, the tests and the minimal example, so links to them become plain paths. */
 function unlinkSources(/** @type {string} */ page) {
-  const link = /\[([^\]]+)\]\((?:\.\.\/)*((?:src|test|examples\/minimal)\/[^)]+)\)/g;
+  const link = /\[([^\]]+)\]\((?:\.\.\/)*((?:src|test|e2e|harness|examples\/minimal)\/[^)]+)\)/g;
   fs.writeFileSync(page, fs.readFileSync(page, 'utf8').replace(link, '$1 (`$2`)'));
 }
 

@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import type { IncomingMessage } from 'node:http';
 import { describe, it } from 'node:test';
 import { FaultyProxy } from '../../../harness/chaos/clusters/proxy.ts';
+import { clientOf, disableStreamBackoff } from '../../../harness/sdk/client/support.ts';
 import { messages } from '../../../harness/support/http/client.ts';
 import { startProxy } from '../../../harness/support/http/http-proxy.ts';
 import { startCluster } from '../../../harness/support/nodes/local.ts';
 import { processes } from '../../../harness/support/nodes/processes.ts';
 import { range } from '../../../harness/support/range.ts';
 import { waitFor } from '../../../harness/support/wait.ts';
-import { clientOf, disableStreamBackoff } from '../../../harness/sdk/client/support.ts';
 
 const MESSAGES = range(1, 200).map((n) => `m${n}`);
 

@@ -2,10 +2,6 @@
 import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { describe, it } from 'node:test';
-import { messages, setFaults } from '../../../harness/support/http/client.ts';
-import { startCluster } from '../../../harness/support/nodes/local.ts';
-import { range } from '../../../harness/support/range.ts';
-import { waitFor } from '../../../harness/support/wait.ts';
 import {
   accept,
   clientOf,
@@ -16,6 +12,10 @@ import {
   RECEIPT,
   rejectWith,
 } from '../../../harness/sdk/client/support.ts';
+import { messages, setFaults } from '../../../harness/support/http/client.ts';
+import { startCluster } from '../../../harness/support/nodes/local.ts';
+import { range } from '../../../harness/support/range.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 describe('append() copies its arguments', () => {
   it('uses the write concern of the call when the options object is reused', async (t) => {

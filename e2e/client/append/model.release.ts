@@ -10,19 +10,23 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
-  type AppendOptions,
-  ProblemError,
-  type Receipt,
-  type ReplicatedLogClient,
-} from '../../../src/client.ts';
+  type Fault,
+  type ProxyRules,
+  startLossyProxy,
+} from '../../../harness/sdk/client/lossy-proxy.ts';
+import { clientOf } from '../../../harness/sdk/client/support.ts';
 import { Dice, seeds } from '../../../harness/server/support.ts';
 import { type HasUrl, messages, setFaults } from '../../../harness/support/http/client.ts';
 import { startCluster } from '../../../harness/support/nodes/local.ts';
 import { processes } from '../../../harness/support/nodes/processes.ts';
 import { range } from '../../../harness/support/range.ts';
 import { DEADLINE_MS } from '../../../harness/support/wait.ts';
-import { type Fault, type ProxyRules, startLossyProxy } from '../../../harness/sdk/client/lossy-proxy.ts';
-import { clientOf } from '../../../harness/sdk/client/support.ts';
+import {
+  type AppendOptions,
+  ProblemError,
+  type Receipt,
+  type ReplicatedLogClient,
+} from '../../../src/client.ts';
 
 const { SEED, SEEDS } = process.env;
 

@@ -2,15 +2,25 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { SendQueue } from '../../../src/lib/sdk/client/append/send-queue.ts';
-import { NodePool } from '../../../src/lib/sdk/client/routing/node-pool.ts';
-import { Transport } from '../../../src/lib/sdk/client/transport.ts';
-import { append, assertStatus, messages, post, setFaults } from '../../../harness/support/http/client.ts';
+import {
+  type Fault,
+  type ProxyRules,
+  startLossyProxy,
+} from '../../../harness/sdk/client/lossy-proxy.ts';
+import { clientOf, disableStreamBackoff, QUICK } from '../../../harness/sdk/client/support.ts';
+import {
+  append,
+  assertStatus,
+  messages,
+  post,
+  setFaults,
+} from '../../../harness/support/http/client.ts';
 import { startCluster, startRecovered } from '../../../harness/support/nodes/local.ts';
 import { range } from '../../../harness/support/range.ts';
 import { DEADLINE_MS, waitFor } from '../../../harness/support/wait.ts';
-import { type Fault, type ProxyRules, startLossyProxy } from '../../../harness/sdk/client/lossy-proxy.ts';
-import { clientOf, disableStreamBackoff, QUICK } from '../../../harness/sdk/client/support.ts';
+import { SendQueue } from '../../../src/lib/sdk/client/append/send-queue.ts';
+import { NodePool } from '../../../src/lib/sdk/client/routing/node-pool.ts';
+import { Transport } from '../../../src/lib/sdk/client/transport.ts';
 
 const TEXTS = range(1, 20).map(String);
 

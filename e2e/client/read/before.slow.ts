@@ -1,14 +1,8 @@
 /** Reads that end at a seq, and paging backwards with them. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import type { ReadOptions } from '../../../src/client.ts';
-import { EventLog, event } from '../../../src/events.ts';
-import { runCommand } from '../../../harness/support/command.ts';
-import { request } from '../../../harness/support/http/client.ts';
-import { range } from '../../../harness/support/range.ts';
-import { waitFor } from '../../../harness/support/wait.ts';
-import { startNodes } from '../../../harness/sdk/client/layouts.ts';
 import { python, skip } from '../../../harness/python/support.ts';
+import { startNodes } from '../../../harness/sdk/client/layouts.ts';
 import {
   clientOf,
   collected,
@@ -17,6 +11,12 @@ import {
   seqsOf,
   validateResponses,
 } from '../../../harness/sdk/client/support.ts';
+import { runCommand } from '../../../harness/support/command.ts';
+import { request } from '../../../harness/support/http/client.ts';
+import { range } from '../../../harness/support/range.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
+import type { ReadOptions } from '../../../src/client.ts';
+import { EventLog, event } from '../../../src/events.ts';
 
 validateResponses();
 

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { type LogReset, type Receipt, ReplicatedLogClient } from '../../../src/client.ts';
+import { RecordedTail } from '../../../harness/sdk/client/support.ts';
 import { messages } from '../../../harness/support/http/client.ts';
 import {
   type Environment,
@@ -14,7 +14,7 @@ import {
 } from '../../../harness/support/nodes/processes.ts';
 import { range } from '../../../harness/support/range.ts';
 import { waitFor } from '../../../harness/support/wait.ts';
-import { RecordedTail } from '../../../harness/sdk/client/support.ts';
+import { type LogReset, type Receipt, ReplicatedLogClient } from '../../../src/client.ts';
 
 const BACKOFF = { backoffBaseMs: 10, backoffMaxMs: 200 };
 

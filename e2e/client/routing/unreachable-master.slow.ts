@@ -1,14 +1,21 @@
 /** The client cannot reach the master, but the other members can. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import type { Retry } from '../../../src/client.ts';
 import { FaultyProxy } from '../../../harness/chaos/clusters/proxy.ts';
+import {
+  accept,
+  clientOf,
+  fakeNode,
+  type Handler,
+  json,
+  rejectWith,
+} from '../../../harness/sdk/client/support.ts';
 import { messages } from '../../../harness/support/http/client.ts';
 import { startMembers } from '../../../harness/support/nodes/local.ts';
 import { freePort } from '../../../harness/support/nodes/port.ts';
 import { NEVER_MS } from '../../../harness/support/time.ts';
 import { DEADLINE_MS, waitFor } from '../../../harness/support/wait.ts';
-import { accept, clientOf, fakeNode, type Handler, json, rejectWith } from '../../../harness/sdk/client/support.ts';
+import type { Retry } from '../../../src/client.ts';
 
 /** No request times out during a test, so only a change of the route can complete a call. */
 const NO_TIMEOUT = { timeoutMs: NEVER_MS };

@@ -14,6 +14,7 @@ import { NEWEST, missingHistory as skip } from '../../../harness/releases/histor
 import { createTree } from './release-tree.ts';
 import { listOwnTests } from './selection.ts';
 
+const RELEASED_RUNNER = 'test/runner/start.mjs';
 const { ONLY = '' } = process.env;
 /** A runner that inherits `NODE_TEST_CONTEXT` runs no files. Large tables run as a sample, and without coverage. */
 const ENV = { ...process.env, NODE_TEST_CONTEXT: undefined, TEST_ALL: '', NODE_V8_COVERAGE: '' };
@@ -21,7 +22,7 @@ const ENV = { ...process.env, NODE_TEST_CONTEXT: undefined, TEST_ALL: '', NODE_V
 it(`the tests of ${NEWEST} pass`, { skip }, async (t) => {
   const files = listOwnTests().filter((file) => file.match(ONLY));
   assert(files.length > 0, `ONLY=${ONLY} matches no test file of ${NEWEST}`);
-  const runner = spawn(process.execPath, ['harness/runner/start.mjs', ...files], {
+  const runner = spawn(process.execPath, [RELEASED_RUNNER, ...files], {
     cwd: await createTree(t),
     env: ENV,
     stdio: ['ignore', 'pipe', 'inherit'],

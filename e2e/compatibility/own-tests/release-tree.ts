@@ -1,7 +1,7 @@
 /**
  * Prepares a checkout of the newest release in which the nodes, the command and the clients are the
  * current ones. Internal modules that its tests import, for example to encode a frame, stay those
- * of the release.
+ * of the release. Paths that begin with `test/` are in the release's layout.
  */
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
@@ -10,10 +10,12 @@ import type { TestContext } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { ROOT, textOf } from '../../../harness/manual/pages.ts';
 import { NEWEST, releasedFolder, releasedPaths } from '../../../harness/releases/history.ts';
-import { withLaterResponses } from './later-responses.ts';
 import { reword } from '../../../harness/releases/rewordings.ts';
+import { withLaterResponses } from './later-responses.ts';
 
-const { bundlePrograms } = await import(new URL('../../../harness/support/bundle.mjs', import.meta.url).href);
+const { bundlePrograms } = await import(
+  new URL('../../../harness/support/bundle.mjs', import.meta.url).href
+);
 
 const PROGRAMS = ['master', 'secondary', 'cli'];
 const LIBRARIES = ['client', 'events', 'postgres', 'testing'];
@@ -41,7 +43,7 @@ const OPENAPI = {
   released: 'src/lib/api/openapi.json',
   current: 'src/lib/server/api/openapi.json',
 };
-const CURRENT_NODE = 'test/support/nodes/local-node.ts';
+const CURRENT_NODE = 'harness/support/nodes/local-node.ts';
 
 /** Creates the checkout in a folder that is removed after the test, and returns its path. */
 export async function createTree(t: TestContext): Promise<string> {
@@ -68,11 +70,14 @@ function adaptTest(file: string, source: string): string {
     (path) => MOCKED[path] && quoteUrl(ROOT, MOCKED[path]),
   );
   if (!file.endsWith('.test.ts')) return adapted;
-  return adapted.replace("'node:assert/strict'", quoteUrl(ROOT, 'test/releases/lenient-assert.ts'));
+  return adapted.replace(
+    "'node:assert/strict'",
+    quoteUrl(ROOT, 'harness/releases/lenient-assert.ts'),
+  );
 }
 
 /**
- * Gives `test/` the current in-process nodes. `test/client/` keeps those of the release,
+ * Gives `test/processes/` the current in-process nodes. `test/client/` keeps those of the release,
  * and so tests the current client with old nodes.
  */
 function replaceLocalNodes(tree: string): void {

@@ -26,6 +26,9 @@ export function listOwnTests(): string[] {
     /^test\/(?:client|processes)\//.test(file),
   );
   const stale = EXCLUDED.filter((prefix) => !files.some((file) => file.startsWith(prefix)));
-  assert(stale.length === 0, `stale entries in test/releases/selection.ts: ${stale.join(', ')}`);
+  assert(
+    stale.length === 0,
+    `stale entries in e2e/compatibility/own-tests/selection.ts: ${stale.join(', ')}`,
+  );
   return files.filter((file) => !EXCLUDED.some((prefix) => file.startsWith(prefix)));
 }

@@ -1,13 +1,17 @@
 /** User programs that rely on how the JavaScript client of 0.1.0 retries and waits for appends. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { ReplicatedLogClient, type Retry } from '../../../src/client.ts';
 import { type Fault, startLossyProxy } from '../../../harness/sdk/client/lossy-proxy.ts';
 import { clientOf } from '../../../harness/sdk/client/support.ts';
 import { append, health, messages, setFaults } from '../../../harness/support/http/client.ts';
-import { startCluster, startDegraded, startRecovered } from '../../../harness/support/nodes/local.ts';
+import {
+  startCluster,
+  startDegraded,
+  startRecovered,
+} from '../../../harness/support/nodes/local.ts';
 import { type Member, processes } from '../../../harness/support/nodes/processes.ts';
 import { DEADLINE_MS, waitFor } from '../../../harness/support/wait.ts';
+import { ReplicatedLogClient, type Retry } from '../../../src/client.ts';
 
 it('a time limit in onRetry rejects only the appends that have reached it', async (t) => {
   const master = await startRecovered(t, []);

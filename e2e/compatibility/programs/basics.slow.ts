@@ -4,11 +4,11 @@
  */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { ReplicatedLogClient } from '../../../src/client.ts';
 import { append, messages } from '../../../harness/support/http/client.ts';
 import { startCluster, startRecovered } from '../../../harness/support/nodes/local.ts';
 import { type Member, processes } from '../../../harness/support/nodes/processes.ts';
 import { waitFor } from '../../../harness/support/wait.ts';
+import { ReplicatedLogClient } from '../../../src/client.ts';
 
 /**
  * The releases document that a 4xx, 503 or 507 response means "not appended", unless the problem

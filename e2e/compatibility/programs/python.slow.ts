@@ -4,7 +4,12 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { python, skip } from '../../../harness/python/support.ts';
-import { missingHistory, RELEASES, releasedPaths, releasedText } from '../../../harness/releases/history.ts';
+import {
+  missingHistory,
+  RELEASES,
+  releasedPaths,
+  releasedText,
+} from '../../../harness/releases/history.ts';
 import { newDirectory } from '../../../harness/support/directory.ts';
 import { startRecovered } from '../../../harness/support/nodes/local.ts';
 

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { connect, createServer, type Socket } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
-import { ReplicatedLogClient } from '../../../src/client.ts';
 import { python, skip } from '../../../harness/python/support.ts';
 import {
   collected,
@@ -18,6 +17,7 @@ import { startRecovered } from '../../../harness/support/nodes/local.ts';
 import { freePort } from '../../../harness/support/nodes/port.ts';
 import { NEVER_MS } from '../../../harness/support/time.ts';
 import { waitFor } from '../../../harness/support/wait.ts';
+import { ReplicatedLogClient } from '../../../src/client.ts';
 
 /** A TCP proxy that behaves like a stopped process until `resume` is called. */
 async function startPausedLink(t: TestContext, targetPort: number) {

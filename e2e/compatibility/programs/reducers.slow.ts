@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import * as client from '../../../src/client.ts';
-import * as events from '../../../src/events.ts';
 import { missingHistory as skip } from '../../../harness/releases/history.ts';
 import { importLibraries, type Libraries } from '../../../harness/releases/libraries.ts';
 import { isInDepth } from '../../../harness/support/depth.ts';
 import { startRecovered } from '../../../harness/support/nodes/local.ts';
 import { range } from '../../../harness/support/range.ts';
+import * as client from '../../../src/client.ts';
+import * as events from '../../../src/events.ts';
 import {
   computeExpected,
   createProgram,

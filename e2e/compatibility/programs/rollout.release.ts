@@ -1,7 +1,12 @@
 /** Rollouts that change the `SECONDARIES` of a fixed master, as they worked with 0.1.0. */
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
-import { append, mustAppend, untilHealth, waitForMessages } from '../../../harness/support/http/client.ts';
+import {
+  append,
+  mustAppend,
+  untilHealth,
+  waitForMessages,
+} from '../../../harness/support/http/client.ts';
 import { processes } from '../../../harness/support/nodes/processes.ts';
 
 /** A master counts as live for longer than a test may run, so no test passes by waiting. */

@@ -1,10 +1,15 @@
 /** `consumers.json` stores the ranges of replays, and the filter from before a pause. Releases up to 0.5.0 ignore both. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { clientOf } from '../../../harness/sdk/client/support.ts';
 import { missingHistory } from '../../../harness/releases/history.ts';
+import { clientOf } from '../../../harness/sdk/client/support.ts';
 import { assertStatus, type HasUrl, mustAppend } from '../../../harness/support/http/client.ts';
-import { ConsumerAt, type Delivery, idsOf, LONG_POLL } from '../../../harness/support/http/consumers.ts';
+import {
+  ConsumerAt,
+  type Delivery,
+  idsOf,
+  LONG_POLL,
+} from '../../../harness/support/http/consumers.ts';
 import { OldRelease } from '../../../harness/support/nodes/old-release.ts';
 import { kill, processes } from '../../../harness/support/nodes/processes.ts';
 

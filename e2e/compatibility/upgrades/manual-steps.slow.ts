@@ -2,15 +2,15 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { it } from 'node:test';
-import { EventLog, event, InvalidEventError } from '../../../src/events.ts';
-import { pickSettings, type SettingName } from '../../../src/lib/protocol/consumers/settings.ts';
-import { listEvents, setUp } from '../../../harness/sdk/events/support.ts';
-import { clientOf } from '../../../harness/sdk/client/support.ts';
 import { readSection } from '../../../harness/manual/pages.ts';
 import { missingHistory } from '../../../harness/releases/history.ts';
+import { clientOf } from '../../../harness/sdk/client/support.ts';
+import { listEvents, setUp } from '../../../harness/sdk/events/support.ts';
 import { CommandRun } from '../../../harness/support/command.ts';
 import { OldRelease } from '../../../harness/support/nodes/old-release.ts';
 import { processes } from '../../../harness/support/nodes/processes.ts';
+import { EventLog, event, InvalidEventError } from '../../../src/events.ts';
+import { pickSettings, type SettingName } from '../../../src/lib/protocol/consumers/settings.ts';
 
 /** None is a default, so a command that resets a setting fails. */
 const SETTINGS = {

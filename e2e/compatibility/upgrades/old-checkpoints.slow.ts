@@ -6,15 +6,15 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it, type TestContext } from 'node:test';
 import pg from 'pg';
-import type { ReplicatedLogClient } from '../../../src/client.ts';
-import * as currentEvents from '../../../src/events.ts';
-import * as currentPostgres from '../../../src/postgres.ts';
 import { FORMATS, listRevisionsWith, missingHistory } from '../../../harness/releases/history.ts';
 import type { Libraries } from '../../../harness/releases/libraries.ts';
 import { sharePostgres } from '../../../harness/support/outbox.ts';
 import { skipWithoutPostgres } from '../../../harness/support/postgres.ts';
 import { range } from '../../../harness/support/range.ts';
 import { DEADLINE_MS } from '../../../harness/support/wait.ts';
+import type { ReplicatedLogClient } from '../../../src/client.ts';
+import * as currentEvents from '../../../src/events.ts';
+import * as currentPostgres from '../../../src/postgres.ts';
 import { startOldLog } from './old-log.ts';
 
 /** One version of the application. */

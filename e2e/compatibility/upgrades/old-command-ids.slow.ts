@@ -4,9 +4,9 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { listRevisionsWith, missingHistory } from '../../../harness/releases/history.ts';
 import type { ReplicatedLogClient } from '../../../src/client.ts';
 import * as currentEvents from '../../../src/events.ts';
-import { listRevisionsWith, missingHistory } from '../../../harness/releases/history.ts';
 import { startOldLog } from './old-log.ts';
 
 type Wallets = ReturnType<typeof openWallets>;

@@ -7,8 +7,12 @@ import assert from 'node:assert/strict';
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { parseCheckpoint } from '../../../src/lib/server/storage/checkpoint.ts';
-import { verifyDirectory } from '../../../src/lib/server/storage/verify/verify.ts';
+import {
+  backUp,
+  copyDirectory,
+  newBackupPath,
+  runRestore,
+} from '../../../harness/backup/support.ts';
 import { dropAddedFields } from '../../../harness/releases/added-fields.ts';
 import {
   contains,
@@ -20,6 +24,7 @@ import {
   RELEASES,
   supports,
 } from '../../../harness/releases/history.ts';
+import { assertSameStreams, writeStreams } from '../../../harness/streams/stored-streams.ts';
 import { CommandRun, runCommand } from '../../../harness/support/command.ts';
 import { indexedSegments, SMALL_SEGMENTS } from '../../../harness/support/disk/segment-files.ts';
 import {
@@ -32,12 +37,18 @@ import {
   untilHealth,
   waitForLength,
 } from '../../../harness/support/http/client.ts';
+import type { TestCluster } from '../../../harness/support/nodes/checked-cluster.ts';
 import { PROCESSES } from '../../../harness/support/nodes/node-process.ts';
 import { OldRelease } from '../../../harness/support/nodes/old-release.ts';
-import { kill, type Member, type NodeProcess, processes } from '../../../harness/support/nodes/processes.ts';
-import type { TestCluster } from '../../../harness/support/nodes/checked-cluster.ts';
+import {
+  kill,
+  type Member,
+  type NodeProcess,
+  processes,
+} from '../../../harness/support/nodes/processes.ts';
 import { waitFor } from '../../../harness/support/wait.ts';
-import { backUp, copyDirectory, newBackupPath, runRestore } from '../../../harness/backup/support.ts';
+import { parseCheckpoint } from '../../../src/lib/server/storage/checkpoint.ts';
+import { verifyDirectory } from '../../../src/lib/server/storage/verify/verify.ts';
 import {
   assertConsumersResume,
   assertRestoredConsumers,
@@ -48,7 +59,6 @@ import {
 import { assertFormats, findFiles, listFormats, type Scenario } from './stored-formats.ts';
 import { StoredLog } from './stored-log.ts';
 import { checkRareFiles } from './stored-rare-files.ts';
-import { assertSameStreams, writeStreams } from '../../../harness/streams/stored-streams.ts';
 
 /** No test here waits for a heartbeat to time out. */
 const PATIENT = { HEARTBEAT_TIMEOUT_MS: 60_000 };

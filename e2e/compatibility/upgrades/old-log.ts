@@ -1,9 +1,9 @@
 /** A master and the libraries of an earlier version, for tests of the formats that those libraries write. */
 import type { TestContext } from 'node:test';
-import { ReplicatedLogClient } from '../../../src/client.ts';
 import { importLibraries } from '../../../harness/releases/libraries.ts';
 import { OldRelease } from '../../../harness/support/nodes/old-release.ts';
 import { kill, processes } from '../../../harness/support/nodes/processes.ts';
+import { ReplicatedLogClient } from '../../../src/client.ts';
 
 /** `oldLog` is a client of that version, and `log` is a current client. Both keep working after the upgrade. */
 export async function startOldLog(t: TestContext, revision: string) {

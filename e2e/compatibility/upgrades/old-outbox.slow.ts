@@ -4,14 +4,14 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import type { ReplicatedLogClient } from '../../../src/client.ts';
-import { FORMAT } from '../../../src/lib/sdk/postgres/table.ts';
-import type { Outbox } from '../../../src/postgres.ts';
 import { FORMATS, missingHistory, RELEASES, supports } from '../../../harness/releases/history.ts';
 import { importLibraries } from '../../../harness/releases/libraries.ts';
 import { OutboxRig, sharePostgres } from '../../../harness/support/outbox.ts';
 import { skipWithoutPostgres } from '../../../harness/support/postgres.ts';
 import { waitFor } from '../../../harness/support/wait.ts';
+import type { ReplicatedLogClient } from '../../../src/client.ts';
+import { FORMAT } from '../../../src/lib/sdk/postgres/table.ts';
+import type { Outbox } from '../../../src/postgres.ts';
 
 const HOUR_MS = 3_600_000;
 const MAX_MESSAGE_BYTES = 1024;

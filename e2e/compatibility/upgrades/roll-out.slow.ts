@@ -6,7 +6,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { isThorough } from '../../../harness/releases/history.ts';
-import { health, messages, mustAppend, request, setFaults } from '../../../harness/support/http/client.ts';
+import {
+  health,
+  messages,
+  mustAppend,
+  request,
+  setFaults,
+} from '../../../harness/support/http/client.ts';
 import {
   FAST,
   type RunningNode,

@@ -4,10 +4,10 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Format, supports } from '../../../harness/releases/history.ts';
 
-/** The tests of `old-data.slow.test.ts`. */
+/** The tests of `old-data.slow.ts`. */
 export type Scenario = 'fixed' | 'elected' | 'rare' | 'backup' | 'restore';
 
-/** The other `old-*.slow.test.ts` files check the formats that the libraries write. */
+/** The other `old-*.slow.ts` files check the formats that the libraries write. */
 type FileFormat = Exclude<
   Format,
   `outbox tables ${number}` | 'command ids' | `read model checkpoints ${number}`

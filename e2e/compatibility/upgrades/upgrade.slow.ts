@@ -8,8 +8,6 @@ import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ReplicatedLogClient } from '../../../src/client.ts';
-import { RecordedTail } from '../../../harness/sdk/client/support.ts';
 import {
   isThorough,
   missingHistory,
@@ -17,11 +15,19 @@ import {
   RELEASES_TO_RUN,
   supports,
 } from '../../../harness/releases/history.ts';
-import { type HasUrl, health, messages, mustAppend, request } from '../../../harness/support/http/client.ts';
+import { RecordedTail } from '../../../harness/sdk/client/support.ts';
+import {
+  type HasUrl,
+  health,
+  messages,
+  mustAppend,
+  request,
+} from '../../../harness/support/http/client.ts';
 import { PROCESSES } from '../../../harness/support/nodes/node-process.ts';
 import { OldRelease } from '../../../harness/support/nodes/old-release.ts';
 import { kill, type Member, processes } from '../../../harness/support/nodes/processes.ts';
 import { waitFor } from '../../../harness/support/wait.ts';
+import { ReplicatedLogClient } from '../../../src/client.ts';
 
 /** Keeps the load from using a whole core while a test waits for an election. */
 const PAUSE_MS = 10;

@@ -5,11 +5,11 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { ReplicatedLogClient } from '../../../src/client.ts';
 import type { Ended } from '../../../harness/support/command.ts';
 import { freePorts } from '../../../harness/support/nodes/port.ts';
 import { inherited } from '../../../harness/support/runtime.ts';
 import { DEADLINE_MS, waitFor } from '../../../harness/support/wait.ts';
+import { ReplicatedLogClient } from '../../../src/client.ts';
 import { PROJECT_FILES } from '../docker-clone.ts';
 import type { Deployment, Settings, Source } from './table.ts';
 

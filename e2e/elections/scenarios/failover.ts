@@ -3,8 +3,8 @@
  * transfers leadership; a disk is lost; all nodes restart.
  */
 import assert from 'node:assert/strict';
-import { Dice } from '../../../harness/server/support.ts';
 import type { Harness } from '../../../harness/failover/harness.ts';
+import { Dice } from '../../../harness/server/support.ts';
 
 /** Bounds on write downtime, in ms. */
 const HANG_MS = 6000;

@@ -3,8 +3,8 @@
  * member is removed.
  */
 import assert from 'node:assert/strict';
-import { waitFor } from '../../../harness/support/wait.ts';
 import { formatIds, type Harness, KILL_MS } from '../../../harness/failover/harness.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 
 /** Runs the scenario. Rejects with the first violation. */
 export async function runMembership(harness: Harness): Promise<void> {

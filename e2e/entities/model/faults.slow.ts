@@ -4,8 +4,6 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import type { ReplicatedLogClient } from '../../../src/client.ts';
-import { seededRandom } from '../../../src/lib/server/runtime/random.ts';
 import {
   backUp,
   copyDirectory,
@@ -13,6 +11,9 @@ import {
   runRestore,
 } from '../../../harness/backup/support.ts';
 import { missingHistory } from '../../../harness/releases/history.ts';
+import { clientOf, collected } from '../../../harness/sdk/client/support.ts';
+import { checkHistory } from '../../../harness/sdk/entities/model/check-history.ts';
+import type { Call, Change } from '../../../harness/sdk/entities/model/model.ts';
 import { isInDepth } from '../../../harness/support/depth.ts';
 import { setFaults } from '../../../harness/support/http/client.ts';
 import { type Members, startMembers } from '../../../harness/support/nodes/local.ts';
@@ -20,10 +21,9 @@ import { OldRelease } from '../../../harness/support/nodes/old-release.ts';
 import { SHORT_ELECTION_TIMEOUT } from '../../../harness/support/nodes/timeouts.ts';
 import { range } from '../../../harness/support/range.ts';
 import { waitFor } from '../../../harness/support/wait.ts';
-import { clientOf, collected } from '../../../harness/sdk/client/support.ts';
-import { checkHistory } from '../../../harness/sdk/entities/model/check-history.ts';
+import type { ReplicatedLogClient } from '../../../src/client.ts';
+import { seededRandom } from '../../../src/lib/server/runtime/random.ts';
 import { startLossyProxy } from './lossy-proxy.ts';
-import type { Call, Change } from '../../../harness/sdk/entities/model/model.ts';
 import { openClient, Workload } from './workload.ts';
 
 const CALLS_PER_STEP = isInDepth ? 300 : 120;

@@ -1,8 +1,5 @@
 /** Random calls of several clients, and their record. */
-import type { ReplicatedLogClient } from '../../../src/client.ts';
-import { EventLog } from '../../../src/events.ts';
-import { seededRandom } from '../../../src/lib/server/runtime/random.ts';
-import { range } from '../../../harness/support/range.ts';
+
 import {
   applyChange,
   type Call,
@@ -13,6 +10,10 @@ import {
   type Wallet,
   wouldOverdraw,
 } from '../../../harness/sdk/entities/model/model.ts';
+import { range } from '../../../harness/support/range.ts';
+import type { ReplicatedLogClient } from '../../../src/client.ts';
+import { EventLog } from '../../../src/events.ts';
+import { seededRandom } from '../../../src/lib/server/runtime/random.ts';
 
 /** Repeated values are more likely. */
 const IDS = [...'aaaaabbcdefghijklmno'];

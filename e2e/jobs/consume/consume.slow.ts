@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
-import type { Delivery, ReplicatedLogClient } from '../../../src/client.ts';
+import { gate, startWorker } from '../../../harness/sdk/client/consume/support.ts';
+import { clientOf as plainClientOf, seqsOf } from '../../../harness/sdk/client/support.ts';
 import { startProxy } from '../../../harness/support/http/http-proxy.ts';
 import { startCluster, startMaster, startMembers } from '../../../harness/support/nodes/local.ts';
 import { range } from '../../../harness/support/range.ts';
 import { waitFor } from '../../../harness/support/wait.ts';
-import { clientOf as plainClientOf, seqsOf } from '../../../harness/sdk/client/support.ts';
-import { gate, startWorker } from '../../../harness/sdk/client/consume/support.ts';
+import type { Delivery, ReplicatedLogClient } from '../../../src/client.ts';
 
 /** Long enough that no delivery expires on a busy machine. */
 const PATIENT = { ackTimeoutMs: 600_000 };

@@ -2,16 +2,21 @@
 import assert from 'node:assert/strict';
 import type { Transformer } from 'node:stream/web';
 import { describe, it, type TestContext } from 'node:test';
-import type { ReplicatedLogClient } from '../../../src/client.ts';
-import { BulkStream } from '../../../src/lib/sdk/client/line-stream/bulk-stream.ts';
-import { PULL_RESULT_BYTES_MAX } from '../../../src/lib/server/api/limits.ts';
+import { gate, mockPauses, startWorker } from '../../../harness/sdk/client/consume/support.ts';
+import {
+  clientOf,
+  disableStreamBackoff,
+  seqsOf,
+  validateResponses,
+} from '../../../harness/sdk/client/support.ts';
 import { startProxy } from '../../../harness/support/http/http-proxy.ts';
 import { startCluster } from '../../../harness/support/nodes/local.ts';
 import { processes } from '../../../harness/support/nodes/processes.ts';
 import { range } from '../../../harness/support/range.ts';
 import { waitFor } from '../../../harness/support/wait.ts';
-import { clientOf, disableStreamBackoff, seqsOf, validateResponses } from '../../../harness/sdk/client/support.ts';
-import { gate, mockPauses, startWorker } from '../../../harness/sdk/client/consume/support.ts';
+import type { ReplicatedLogClient } from '../../../src/client.ts';
+import { BulkStream } from '../../../src/lib/sdk/client/line-stream/bulk-stream.ts';
+import { PULL_RESULT_BYTES_MAX } from '../../../src/lib/server/api/limits.ts';
 
 validateResponses();
 

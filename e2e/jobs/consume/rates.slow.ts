@@ -1,13 +1,13 @@
 /** The rate limits and the workers' status in the client, also beside nodes that predate them. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { python, skip } from '../../../harness/python/support.ts';
 import { missingHistory } from '../../../harness/releases/history.ts';
+import { clientOf, validateResponses } from '../../../harness/sdk/client/support.ts';
 import { runCommand } from '../../../harness/support/command.ts';
 import { startRecovered } from '../../../harness/support/nodes/local.ts';
 import { OldRelease } from '../../../harness/support/nodes/old-release.ts';
 import { waitFor } from '../../../harness/support/wait.ts';
-import { python, skip } from '../../../harness/python/support.ts';
-import { clientOf, validateResponses } from '../../../harness/sdk/client/support.ts';
 import { startRecordingProxy } from '../workers/recording-proxy.ts';
 
 validateResponses();

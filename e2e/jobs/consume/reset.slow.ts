@@ -3,13 +3,19 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { describe, it, type TestContext } from 'node:test';
 import { runInNewContext } from 'node:vm';
-import { type ConsumerInfo, TrimmedError } from '../../../src/client.ts';
-import { startMaster, startMembers } from '../../../harness/support/nodes/local.ts';
-import { waitFor } from '../../../harness/support/wait.ts';
-import { type Fault, startLossyProxy } from '../../../harness/sdk/client/lossy-proxy.ts';
-import { clientOf, fakeNode, type Handler, json, seqsOf } from '../../../harness/sdk/client/support.ts';
 import { deliver, INFO, scriptedNode } from '../../../harness/sdk/client/consume/fake-node.ts';
 import { gate, startWorker } from '../../../harness/sdk/client/consume/support.ts';
+import { type Fault, startLossyProxy } from '../../../harness/sdk/client/lossy-proxy.ts';
+import {
+  clientOf,
+  fakeNode,
+  type Handler,
+  json,
+  seqsOf,
+} from '../../../harness/sdk/client/support.ts';
+import { startMaster, startMembers } from '../../../harness/support/nodes/local.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
+import { type ConsumerInfo, TrimmedError } from '../../../src/client.ts';
 
 /** A worker with these options fails at any warning. */
 const STRICT = {

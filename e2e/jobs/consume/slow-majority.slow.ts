@@ -1,9 +1,9 @@
 /** A worker whose requests wait longer for a majority than the client's `timeoutMs`. */
 import { it } from 'node:test';
+import { startWorker } from '../../../harness/sdk/client/consume/support.ts';
+import { clientOf } from '../../../harness/sdk/client/support.ts';
 import { mustAppend, setFaults } from '../../../harness/support/http/client.ts';
 import { startCluster } from '../../../harness/support/nodes/local.ts';
-import { clientOf } from '../../../harness/sdk/client/support.ts';
-import { startWorker } from '../../../harness/sdk/client/consume/support.ts';
 
 /** Longer than a long poll of this worker, which is 1 s, plus its timeout. */
 const MAJORITY_MS = 1500;

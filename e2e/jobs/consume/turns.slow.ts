@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { setImmediate, setTimeout } from 'node:timers/promises';
-import type { Delivery } from '../../../src/client.ts';
+import { startWorker } from '../../../harness/sdk/client/consume/support.ts';
+import { clientOf } from '../../../harness/sdk/client/support.ts';
 import { startMaster } from '../../../harness/support/nodes/local.ts';
 import { waitFor } from '../../../harness/support/wait.ts';
-import { clientOf } from '../../../harness/sdk/client/support.ts';
-import { startWorker } from '../../../harness/sdk/client/consume/support.ts';
+import type { Delivery } from '../../../src/client.ts';
 
 const KEYS = 20;
 const JOBS = 200;

@@ -2,15 +2,15 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { EventLog } from '../../../src/events.ts';
-import { CommandRun } from '../../../harness/support/command.ts';
-import { commandOf } from '../../../harness/support/runtime.ts';
-import { waitFor } from '../../../harness/support/wait.ts';
 import { deliver, INFO, scriptedNode } from '../../../harness/sdk/client/consume/fake-node.ts';
 import { gate } from '../../../harness/sdk/client/consume/support.ts';
 import { type Handler, json } from '../../../harness/sdk/client/support.ts';
-import { FAILED, setUpJob, UNREPORTED } from './final-failure-support.ts';
 import { DEFINITIONS, PAID, PLACED } from '../../../harness/sdk/events/support.ts';
+import { CommandRun } from '../../../harness/support/command.ts';
+import { commandOf } from '../../../harness/support/runtime.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
+import { EventLog } from '../../../src/events.ts';
+import { FAILED, setUpJob, UNREPORTED } from './final-failure-support.ts';
 
 const PROGRAM = fileURLToPath(new URL('final-failure-program.ts', import.meta.url));
 

@@ -1,8 +1,14 @@
 /** The setup that the tests of `onFinalFailure` share. */
 import type { TestContext } from 'node:test';
+import {
+  type DEFINITIONS,
+  drain,
+  listEvents,
+  PAID,
+  setUp,
+} from '../../../harness/sdk/events/support.ts';
 import type { ConsumeOptions } from '../../../src/client.ts';
 import type { EventLogOptions, FailedJob, JobHandlers } from '../../../src/events.ts';
-import { type DEFINITIONS, drain, listEvents, PAID, setUp } from '../../../harness/sdk/events/support.ts';
 
 export type Handlers = JobHandlers<typeof DEFINITIONS>;
 export type Failed = FailedJob<typeof DEFINITIONS>;

@@ -1,13 +1,14 @@
 /** `onFinalFailure` beside workers that lack it, and so set another `maxAttempts`, and on the client of 0.7.0. */
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
-import { Snooze } from '../../../src/client.ts';
-import { EventLog } from '../../../src/events.ts';
 import { missingHistory as skip } from '../../../harness/releases/history.ts';
 import { importLibraries } from '../../../harness/releases/libraries.ts';
-import { waitFor } from '../../../harness/support/wait.ts';
 import { gate } from '../../../harness/sdk/client/consume/support.ts';
 import { QUICK } from '../../../harness/sdk/client/support.ts';
+import { DEFINITIONS, drain, PAID } from '../../../harness/sdk/events/support.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
+import { Snooze } from '../../../src/client.ts';
+import { EventLog } from '../../../src/events.ts';
 import {
   decline,
   FAILED,
@@ -16,7 +17,6 @@ import {
   setUpJob,
   UNREPORTED,
 } from './final-failure-support.ts';
-import { DEFINITIONS, drain, PAID } from '../../../harness/sdk/events/support.ts';
 
 async function setUpVersions(t: TestContext) {
   const { client, events } = await importLibraries('0.7.0');

@@ -3,10 +3,12 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { it } from 'node:test';
 import * as openTelemetry from '@opentelemetry/api';
+import { gate, mockPauses } from '../../../harness/sdk/client/consume/support.ts';
+import { listAncestors, recordSpans } from '../../../harness/sdk/events/spans.ts';
+import { drain, MAILED, PAID, PLACED } from '../../../harness/sdk/events/support.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 import { PermanentError, Snooze } from '../../../src/client.ts';
 import { InvalidEventError } from '../../../src/events.ts';
-import { waitFor } from '../../../harness/support/wait.ts';
-import { gate, mockPauses } from '../../../harness/sdk/client/consume/support.ts';
 import {
   decline,
   FAILED,
@@ -16,8 +18,6 @@ import {
   setUpJob,
   UNREPORTED,
 } from './final-failure-support.ts';
-import { listAncestors, recordSpans } from '../../../harness/sdk/events/spans.ts';
-import { drain, MAILED, PAID, PLACED } from '../../../harness/sdk/events/support.ts';
 
 const HOUR_MS = 3_600_000;
 const hang = () => new Promise(() => {});

@@ -1,10 +1,6 @@
 /** `events.schedule` through outages, trims, restores and rejections. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { NoAnswerError, ProblemError, type ReplicatedLogClient } from '../../../src/client.ts';
-import { EventLog } from '../../../src/events.ts';
-import { newDiskCluster, startMaster } from '../../../harness/support/nodes/local.ts';
-import { waitFor } from '../../../harness/support/wait.ts';
 import { clientOf } from '../../../harness/sdk/client/support.ts';
 import {
   appendTick,
@@ -20,6 +16,10 @@ import {
   timeAt,
   waitForTick,
 } from '../../../harness/sdk/events/schedule-support.ts';
+import { newDiskCluster, startMaster } from '../../../harness/support/nodes/local.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
+import { NoAnswerError, ProblemError, type ReplicatedLogClient } from '../../../src/client.ts';
+import { EventLog } from '../../../src/events.ts';
 
 it('warns once during an outage, and then appends only the latest tick', async (t) => {
   const setClock = stopClock(t, timeAt('00:30'));

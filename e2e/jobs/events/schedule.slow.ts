@@ -3,10 +3,6 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import * as openTelemetry from '@opentelemetry/api';
 import { Cron } from 'croner';
-import { NoAnswerError } from '../../../src/client.ts';
-import { EventLog, InvalidEventError, type ScheduleOptions } from '../../../src/events.ts';
-import { range } from '../../../harness/support/range.ts';
-import { waitFor } from '../../../harness/support/wait.ts';
 import { collected, fakeNode } from '../../../harness/sdk/client/support.ts';
 import {
   appendTick,
@@ -21,6 +17,10 @@ import {
   waitForTick,
 } from '../../../harness/sdk/events/schedule-support.ts';
 import { listAncestors, recordSpans } from '../../../harness/sdk/events/spans.ts';
+import { range } from '../../../harness/support/range.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
+import { NoAnswerError } from '../../../src/client.ts';
+import { EventLog, InvalidEventError, type ScheduleOptions } from '../../../src/events.ts';
 
 const listHours = (from: number, to: number) =>
   range(from, to).map((hour) => timeAt(`${String(hour).padStart(2, '0')}:00`));

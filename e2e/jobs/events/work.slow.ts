@@ -4,6 +4,18 @@ import { once } from 'node:events';
 import { it, type TestContext } from 'node:test';
 import * as openTelemetry from '@opentelemetry/api';
 import { z } from 'zod';
+import { collected, fakeNode } from '../../../harness/sdk/client/support.ts';
+import { listAncestors, recordSpans } from '../../../harness/sdk/events/spans.ts';
+import {
+  DEFINITIONS,
+  drain,
+  listEvents,
+  MAILED,
+  PAID,
+  PLACED,
+  setUp,
+} from '../../../harness/sdk/events/support.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 import { type ConsumeOptions, PermanentError, Snooze } from '../../../src/client.ts';
 import {
   EventLog,
@@ -13,10 +25,6 @@ import {
   type Job,
   type JobHandlers,
 } from '../../../src/events.ts';
-import { waitFor } from '../../../harness/support/wait.ts';
-import { collected, fakeNode } from '../../../harness/sdk/client/support.ts';
-import { listAncestors, recordSpans } from '../../../harness/sdk/events/spans.ts';
-import { DEFINITIONS, drain, listEvents, MAILED, PAID, PLACED, setUp } from '../../../harness/sdk/events/support.ts';
 
 type Definitions = typeof DEFINITIONS;
 

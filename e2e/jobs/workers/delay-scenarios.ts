@@ -1,8 +1,8 @@
 /** How every kind of worker handles delays, snoozes and permanent failures. */
 import assert from 'node:assert/strict';
+import { startOlderProxy } from '../../../harness/sdk/workers/older-proxy.ts';
 import { waitFor } from '../../../harness/support/wait.ts';
 import { JOBS } from './fixture.ts';
-import { startOlderProxy } from '../../../harness/sdk/workers/older-proxy.ts';
 import { countMatches, type Scenario } from './scenarios.ts';
 
 const HOUR_MS = 3_600_000;

@@ -4,13 +4,13 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import type { ConsumerInfo, ReplicatedLogClient } from '../../../src/client.ts';
+import { clientOf } from '../../../harness/sdk/client/support.ts';
 import type { CommandRun } from '../../../harness/support/command.ts';
 import { newDirectory } from '../../../harness/support/directory.ts';
 import type { RunningNode } from '../../../harness/support/nodes/local.ts';
 import { NEVER_MS } from '../../../harness/support/time.ts';
 import { waitFor } from '../../../harness/support/wait.ts';
-import { clientOf } from '../../../harness/sdk/client/support.ts';
+import type { ConsumerInfo, ReplicatedLogClient } from '../../../src/client.ts';
 import type { Adapter, Behaviour, WorkerSettings } from './adapter.ts';
 
 /** The name of the consumer. */

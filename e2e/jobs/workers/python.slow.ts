@@ -1,8 +1,8 @@
 /** Runs the shared scenarios with `consume` of `examples/log.py`. */
 import { describe } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { CommandRun } from '../../../harness/support/command.ts';
 import { EXAMPLES, PYTHON, skip } from '../../../harness/python/support.ts';
+import { CommandRun } from '../../../harness/support/command.ts';
 import { runScenarios } from './runner.ts';
 
 /** Without `-u`, Python 3.8 buffers its warnings until it exits. */

@@ -1,12 +1,12 @@
 /** Every kind of worker warns after a restore, and not after a timely ack. */
 import assert from 'node:assert/strict';
 import { backUp, newBackupPath, runRestore } from '../../../harness/backup/support.ts';
+import { gate } from '../../../harness/sdk/client/consume/support.ts';
+import { fakeNode, json } from '../../../harness/sdk/client/support.ts';
 import { startProxy } from '../../../harness/support/http/http-proxy.ts';
 import { kill } from '../../../harness/support/nodes/local.ts';
 import { processes } from '../../../harness/support/nodes/processes.ts';
 import { waitFor } from '../../../harness/support/wait.ts';
-import { gate } from '../../../harness/sdk/client/consume/support.ts';
-import { fakeNode, json } from '../../../harness/sdk/client/support.ts';
 import { type Fixture, JOB_TAG, JOBS } from './fixture.ts';
 import { countMatches, type Scenario } from './scenarios.ts';
 

@@ -1,7 +1,7 @@
 /** Rolling restarts with late DNS, an eviction, a lost volume, a new token, and a backup with its restore, all under load. */
 import assert from 'node:assert/strict';
-import { checkBackups } from './backups.ts';
 import { findCommand } from '../../../harness/deploy/kubernetes-manual.ts';
+import { checkBackups } from './backups.ts';
 import { Members, PODS } from './members.ts';
 import type { Namespace } from './namespace.ts';
 import type { Scenario } from './scenario.ts';

@@ -1,7 +1,7 @@
 /** The three members of `deploy/kubernetes/failover`, with late DNS and a client that keeps appending. */
 import assert from 'node:assert/strict';
-import { textOf } from '../../../harness/manual/pages.ts';
 import { findCommand, formatImageEntry } from '../../../harness/deploy/kubernetes-manual.ts';
+import { textOf } from '../../../harness/manual/pages.ts';
 import type { Namespace } from './namespace.ts';
 
 export const PODS = ['node-0', 'node-1', 'node-2'];

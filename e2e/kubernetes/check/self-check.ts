@@ -1,6 +1,10 @@
 /** The self-check, on the fixed master and the two secondaries of `deploy/kubernetes`. */
 import assert from 'node:assert/strict';
-import { findCommand, findCommands, formatImageEntry } from '../../../harness/deploy/kubernetes-manual.ts';
+import {
+  findCommand,
+  findCommands,
+  formatImageEntry,
+} from '../../../harness/deploy/kubernetes-manual.ts';
 import type { Scenario } from './scenario.ts';
 
 export const checkFixedMaster: Scenario = async ({ namespace, image, step }) => {

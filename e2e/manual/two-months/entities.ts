@@ -4,12 +4,18 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { runIn } from '../../../harness/deploy/shop.ts';
 import { copyProject } from '../../../harness/deploy/tarball.ts';
+import { findBlock } from '../../../harness/manual/production-machine.ts';
 import { Oracle } from '../../../harness/sdk/postgres/wallets/oracle.ts';
-import { type Command, call, post, Service, scrapeLag } from '../../../harness/sdk/postgres/wallets/service.ts';
+import {
+  type Command,
+  call,
+  post,
+  Service,
+  scrapeLag,
+} from '../../../harness/sdk/postgres/wallets/service.ts';
 import { addReadModel, switchReadModel } from '../../../harness/sdk/postgres/wallets/versions.ts';
 import { range } from '../../../harness/support/range.ts';
 import { explainWith, waitFor } from '../../../harness/support/wait.ts';
-import { findBlock } from '../../../harness/manual/production-machine.ts';
 import { BACKUP_DAY, RESTORE_DAY } from './calendar.ts';
 import { startDatabase } from './database.ts';
 import { assertStated, BACKUPS } from './manual.ts';

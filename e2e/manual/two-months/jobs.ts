@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { Outbox } from '../../../src/postgres.ts';
 import { copyProject } from '../../../harness/deploy/tarball.ts';
+import { ROOT } from '../../../harness/manual/pages.ts';
+import { findBlock, SERVICE_MS_MAX } from '../../../harness/manual/production-machine.ts';
 import { CommandRun } from '../../../harness/support/command.ts';
 import { range } from '../../../harness/support/range.ts';
 import { explainWith, waitFor } from '../../../harness/support/wait.ts';
-import { ROOT } from '../../../harness/manual/pages.ts';
-import { findBlock, SERVICE_MS_MAX } from '../../../harness/manual/production-machine.ts';
+import { Outbox } from '../../../src/postgres.ts';
 import { BACKUP_DAY, RESTORE_DAY } from './calendar.ts';
 import { startDatabase } from './database.ts';
 import {

@@ -4,8 +4,8 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { type Entry, ReplicatedLogClient } from '../../../src/client.ts';
 import { findBlock, Machine } from '../../../harness/manual/production-machine.ts';
+import { type Entry, ReplicatedLogClient } from '../../../src/client.ts';
 import { Calendar } from './calendar.ts';
 
 export const BACKUP_DIR = '/mnt/backup/replicated-log';

@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
+import { textOf } from '../../../harness/manual/pages.ts';
+import { findBlock } from '../../../harness/manual/production-machine.ts';
 import {
   type GatewayRun,
   listEvents,
@@ -12,8 +14,6 @@ import {
   untilLogged,
 } from '../../../harness/streams/gateway.ts';
 import { explainWith, waitFor } from '../../../harness/support/wait.ts';
-import { textOf } from '../../../harness/manual/pages.ts';
-import { findBlock } from '../../../harness/manual/production-machine.ts';
 import { BACKUP_DAY, RESTORE_DAY } from './calendar.ts';
 import { assertStated, findCode } from './manual.ts';
 import { BACKUP_DIR, Site } from './site.ts';

@@ -11,7 +11,6 @@ import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import pg from 'pg';
-import type { startLog } from '../../../src/testing.ts';
 import { NPM_ENV, runIn } from '../../../harness/deploy/shop.ts';
 import { copyProject } from '../../../harness/deploy/tarball.ts';
 import { ROOT } from '../../../harness/manual/pages.ts';
@@ -20,6 +19,7 @@ import { newDirectory } from '../../../harness/support/directory.ts';
 import { skipWithoutPostgres as skip, startPostgres } from '../../../harness/support/postgres.ts';
 import { range } from '../../../harness/support/range.ts';
 import { DEADLINE_MS, explainWith, waitFor } from '../../../harness/support/wait.ts';
+import type { startLog } from '../../../src/testing.ts';
 
 const RUN_MS_MAX = 10 * DEADLINE_MS;
 /** The only change to the example. Each crash would otherwise take 30 s to be noticed. */

@@ -1,14 +1,18 @@
 /** The outbox's guarantees under all faults. `SEED=7` selects one history instead of five. */
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
-import { Dice } from '../../../harness/server/support.ts';
 import { missingHistory } from '../../../harness/releases/history.ts';
+import { decideFates } from '../../../harness/sdk/postgres/outbox-history/checks.ts';
+import * as faults from '../../../harness/sdk/postgres/outbox-history/faults.ts';
+import {
+  type Fault,
+  History,
+  type Outcome,
+} from '../../../harness/sdk/postgres/outbox-history/history.ts';
+import { Dice } from '../../../harness/server/support.ts';
 import { skipWithoutPostgres as skip } from '../../../harness/support/postgres.ts';
 import { range } from '../../../harness/support/range.ts';
 import { integerIn } from '../../../harness/support/settings.ts';
-import { decideFates } from '../../../harness/sdk/postgres/outbox-history/checks.ts';
-import * as faults from '../../../harness/sdk/postgres/outbox-history/faults.ts';
-import { type Fault, History, type Outcome } from '../../../harness/sdk/postgres/outbox-history/history.ts';
 
 const firstSeed = integerIn('SEED', 1);
 const seeds = process.env.SEED === undefined ? range(1, 5) : [firstSeed];

@@ -1,9 +1,9 @@
 /** Each check of the history fails for a bug in a copy of the outbox. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { skipWithoutPostgres as skip } from '../../../harness/support/postgres.ts';
 import { History } from '../../../harness/sdk/postgres/outbox-history/history.ts';
 import { BUGS } from '../../../harness/sdk/postgres/outbox-history/planted-bugs.ts';
+import { skipWithoutPostgres as skip } from '../../../harness/support/postgres.ts';
 
 describe('the history of the outbox', { skip }, () => {
   for (const [check, bugs] of Object.entries(BUGS)) {

@@ -1,9 +1,9 @@
 /** The columns of the table: what goes wrong, once, at the second of three events. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { NativeCalls, Work } from '../../../harness/sdk/postgres/orm-app/library.ts';
+import { range } from '../../../harness/support/range.ts';
 import { extractRows } from '../../../src/lib/sdk/postgres/database.ts';
 import type { Driver } from '../../../src/postgres.ts';
-import { range } from '../../../harness/support/range.ts';
-import type { NativeCalls, Work } from '../../../harness/sdk/postgres/orm-app/library.ts';
 
 export const QUERY_TIMEOUT_MS = 1500;
 /** Beyond two of those, and beyond the 5 s after which Prisma 7 ends a transaction. */

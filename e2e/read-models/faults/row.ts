@@ -7,11 +7,6 @@ import { EventEmitter, once } from 'node:events';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import pg from 'pg';
-import { ReplicatedLogClient } from '../../../src/client.ts';
-import { EventLog, event } from '../../../src/events.ts';
-import { extractRows } from '../../../src/lib/sdk/postgres/database.ts';
-import type * as Postgres from '../../../src/postgres.ts';
-import { DEADLINE_MS } from '../../../harness/support/wait.ts';
 import {
   type Library,
   type NativeCalls,
@@ -19,6 +14,11 @@ import {
   openPool,
   type Wrap,
 } from '../../../harness/sdk/postgres/orm-app/library.ts';
+import { DEADLINE_MS } from '../../../harness/support/wait.ts';
+import { ReplicatedLogClient } from '../../../src/client.ts';
+import { EventLog, event } from '../../../src/events.ts';
+import { extractRows } from '../../../src/lib/sdk/postgres/database.ts';
+import type * as Postgres from '../../../src/postgres.ts';
 import { FAULTS, type Fault, QUERY_TIMEOUT_MS } from './faults.ts';
 
 export interface Outcome {

@@ -1,9 +1,15 @@
 /** HTTP clients of the wallet service. They report to the oracle, and check each query's response. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { DEADLINE_MS, waitFor } from '../../../harness/support/wait.ts';
 import { type Balances, Oracle } from '../../../harness/sdk/postgres/wallets/oracle.ts';
-import { type Command, type Copy, call, post, type Service } from '../../../harness/sdk/postgres/wallets/service.ts';
+import {
+  type Command,
+  type Copy,
+  call,
+  post,
+  type Service,
+} from '../../../harness/sdk/postgres/wallets/service.ts';
+import { DEADLINE_MS, waitFor } from '../../../harness/support/wait.ts';
 
 /** These wallets only transfer among themselves, so half a transfer would change their sum. */
 const TRADERS = ['trader-0', 'trader-1', 'trader-2'];

@@ -9,15 +9,30 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, it, type TestContext } from 'node:test';
 import pg from 'pg';
-import { ReplicatedLogClient } from '../../../src/client.ts';
 import { runIn } from '../../../harness/deploy/shop.ts';
 import { copyProject } from '../../../harness/deploy/tarball.ts';
-import { findBlock, growToThree, Machine, SERVICE_MS_MAX } from '../../../harness/manual/production-machine.ts';
+import {
+  findBlock,
+  growToThree,
+  Machine,
+  SERVICE_MS_MAX,
+} from '../../../harness/manual/production-machine.ts';
+import {
+  type Copy,
+  call,
+  post,
+  Service,
+  scrapeLag,
+} from '../../../harness/sdk/postgres/wallets/service.ts';
+import {
+  addBonuses,
+  addReadModel,
+  switchReadModel,
+} from '../../../harness/sdk/postgres/wallets/versions.ts';
 import { skipWithoutPostgres as skip, startPostgres } from '../../../harness/support/postgres.ts';
 import { explainWith, waitFor } from '../../../harness/support/wait.ts';
+import { ReplicatedLogClient } from '../../../src/client.ts';
 import { Load } from './load.ts';
-import { type Copy, call, post, Service, scrapeLag } from '../../../harness/sdk/postgres/wallets/service.ts';
-import { addBonuses, addReadModel, switchReadModel } from '../../../harness/sdk/postgres/wallets/versions.ts';
 
 /** The delay of node `c`, which is several rounds of a client. */
 const LAG_MS = 150;

@@ -7,17 +7,23 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import type { ConsumerReplica } from '../../../src/lib/server/consumers/table/replica.ts';
-import {
-  EXIT_CANNOT_WRITE,
-  EXIT_DAMAGED,
-  EXIT_IO,
-} from '../../../src/lib/server/storage/disk.ts';
-import { isInDepth } from '../../../harness/support/depth.ts';
 import type { CrashDisk } from '../../../harness/server/storage/crash-disk.ts';
-import { ERROR_CODES, type ErrorCode, type Fault } from '../../../harness/server/storage/faulty-disk.ts';
-import { buildPeer, type Fsync, PHASES, type Step, TestNode } from '../../../harness/server/storage/io-workload.ts';
+import {
+  ERROR_CODES,
+  type ErrorCode,
+  type Fault,
+} from '../../../harness/server/storage/faulty-disk.ts';
+import {
+  buildPeer,
+  type Fsync,
+  PHASES,
+  type Step,
+  TestNode,
+} from '../../../harness/server/storage/io-workload.ts';
 import { scrub, seedHashKeys } from '../../../harness/server/storage/sealed-support.ts';
+import { isInDepth } from '../../../harness/support/depth.ts';
+import type { ConsumerReplica } from '../../../src/lib/server/consumers/table/replica.ts';
+import { EXIT_CANNOT_WRITE, EXIT_DAMAGED, EXIT_IO } from '../../../src/lib/server/storage/disk.ts';
 
 /** What a run without a fault has found before or after a step. */
 interface Expected {

@@ -4,6 +4,24 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { filterOf, searchAll, tagged } from '../../../harness/server/core/tags/support.ts';
+import {
+  flipBit,
+  indexPaths,
+  scrub,
+  seedHashKeys,
+  seqsOf,
+} from '../../../harness/server/storage/sealed-support.ts';
+import {
+  FIRST,
+  filesIn,
+  type Opened,
+  openError,
+  using,
+} from '../../../harness/server/storage/support.ts';
+import { Dice, seeds } from '../../../harness/server/support.ts';
+import { newDirectory } from '../../../harness/support/directory.ts';
+import { waitFor } from '../../../harness/support/wait.ts';
 import { DamagedError } from '../../../src/lib/server/core/log/cold-log.ts';
 import type { Replica } from '../../../src/lib/server/core/log/replica.ts';
 import { TagSearch } from '../../../src/lib/server/core/tags/tag-search.ts';
@@ -13,12 +31,6 @@ import { writeIndex } from '../../../src/lib/server/storage/sealed/index-file.ts
 import { STEP_ROWS } from '../../../src/lib/server/storage/sealed/lookup-table.ts';
 import type { SealedSegment } from '../../../src/lib/server/storage/sealed/sealed-segment.ts';
 import { asBytes } from '../../../src/lib/server/storage/sealed/typed-bytes.ts';
-import { newDirectory } from '../../../harness/support/directory.ts';
-import { waitFor } from '../../../harness/support/wait.ts';
-import { Dice, seeds } from '../../../harness/server/support.ts';
-import { filterOf, searchAll, tagged } from '../../../harness/server/core/tags/support.ts';
-import { flipBit, indexPaths, scrub, seedHashKeys, seqsOf } from '../../../harness/server/storage/sealed-support.ts';
-import { FIRST, filesIn, type Opened, openError, using } from '../../../harness/server/storage/support.ts';
 import { type Call, WatchedDisk } from './watched-disk.ts';
 
 const isLookup = ({ file }: Pick<Call, 'file'>) => file.startsWith('lookup');

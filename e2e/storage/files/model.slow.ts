@@ -7,18 +7,6 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { TagFilter } from '../../../src/lib/protocol/tags/tags.ts';
-import type { Ballot } from '../../../src/lib/server/core/ballot.ts';
-import { DamagedError } from '../../../src/lib/server/core/log/cold-log.ts';
-import type { EpochStart } from '../../../src/lib/server/core/log/epochs.ts';
-import { packMessages, type TimeRun } from '../../../src/lib/server/core/log/messages.ts';
-import { Replica } from '../../../src/lib/server/core/log/replica.ts';
-import { indexFile, segmentFile } from '../../../src/lib/server/storage/directory.ts';
-import { EXIT_DAMAGED, type StorageError } from '../../../src/lib/server/storage/disk.ts';
-import { COLUMN } from '../../../src/lib/server/storage/sealed/segment-index.ts';
-import type { StorageOptions } from '../../../src/lib/server/storage/storage.ts';
-import { newDirectory } from '../../../harness/support/directory.ts';
-import { Dice, seeds, textOf } from '../../../harness/server/support.ts';
 import {
   fetchFrom,
   flipBit,
@@ -31,6 +19,18 @@ import {
   seqsOf,
 } from '../../../harness/server/storage/sealed-support.ts';
 import { logFiles, type Opened, open, using } from '../../../harness/server/storage/support.ts';
+import { Dice, seeds, textOf } from '../../../harness/server/support.ts';
+import { newDirectory } from '../../../harness/support/directory.ts';
+import { TagFilter } from '../../../src/lib/protocol/tags/tags.ts';
+import type { Ballot } from '../../../src/lib/server/core/ballot.ts';
+import { DamagedError } from '../../../src/lib/server/core/log/cold-log.ts';
+import type { EpochStart } from '../../../src/lib/server/core/log/epochs.ts';
+import { packMessages, type TimeRun } from '../../../src/lib/server/core/log/messages.ts';
+import { Replica } from '../../../src/lib/server/core/log/replica.ts';
+import { indexFile, segmentFile } from '../../../src/lib/server/storage/directory.ts';
+import { EXIT_DAMAGED, type StorageError } from '../../../src/lib/server/storage/disk.ts';
+import { COLUMN } from '../../../src/lib/server/storage/sealed/segment-index.ts';
+import type { StorageOptions } from '../../../src/lib/server/storage/storage.ts';
 
 const STEPS = 150;
 /** The number of random arguments with which each read method is compared after a step. */

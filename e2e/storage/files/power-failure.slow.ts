@@ -6,6 +6,15 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { CrashDisk } from '../../../harness/server/storage/crash-disk.ts';
+import {
+  fetchFrom,
+  repairAll,
+  seedHashKeys,
+} from '../../../harness/server/storage/sealed-support.ts';
+import { append } from '../../../harness/server/storage/support.ts';
+import { Dice, messagesOf } from '../../../harness/server/support.ts';
+import { isInDepth } from '../../../harness/support/depth.ts';
 import { ConsumerReplica } from '../../../src/lib/server/consumers/table/replica.ts';
 import { type Ballot, compareBallots } from '../../../src/lib/server/core/ballot.ts';
 import { type EpochStart, findEpochStart } from '../../../src/lib/server/core/log/epochs.ts';
@@ -18,11 +27,6 @@ import { type FetchEntries, Repairer } from '../../../src/lib/server/storage/sea
 import { COLUMN } from '../../../src/lib/server/storage/sealed/segment-index.ts';
 import { openLog } from '../../../src/lib/server/storage/startup/open-log.ts';
 import { verifyFiles } from '../../../src/lib/server/storage/verify/verify.ts';
-import { isInDepth } from '../../../harness/support/depth.ts';
-import { Dice, messagesOf } from '../../../harness/server/support.ts';
-import { CrashDisk } from '../../../harness/server/storage/crash-disk.ts';
-import { fetchFrom, repairAll, seedHashKeys } from '../../../harness/server/storage/sealed-support.ts';
-import { append } from '../../../harness/server/storage/support.ts';
 
 const CRASHES = isInDepth ? 300 : 25;
 const STEPS_MAX = 60;

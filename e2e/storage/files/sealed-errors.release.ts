@@ -3,12 +3,27 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { filterOf, searchAll, tagged } from '../../../harness/server/core/tags/support.ts';
+import {
+  fetchFrom,
+  flipBit,
+  indexPaths,
+  repairAll,
+  scrub,
+  seqsOf,
+} from '../../../harness/server/storage/sealed-support.ts';
+import {
+  FIRST,
+  filesIn,
+  logFiles,
+  type Opened,
+  openError,
+  plain,
+  using,
+} from '../../../harness/server/storage/support.ts';
+import { newDirectory } from '../../../harness/support/directory.ts';
 import { Replica } from '../../../src/lib/server/core/log/replica.ts';
 import { EXIT_IO } from '../../../src/lib/server/storage/disk.ts';
-import { newDirectory } from '../../../harness/support/directory.ts';
-import { filterOf, searchAll, tagged } from '../../../harness/server/core/tags/support.ts';
-import { fetchFrom, flipBit, indexPaths, repairAll, scrub, seqsOf } from '../../../harness/server/storage/sealed-support.ts';
-import { FIRST, filesIn, logFiles, type Opened, openError, plain, using } from '../../../harness/server/storage/support.ts';
 import { type Call, WatchedDisk } from './watched-disk.ts';
 
 const LENGTH = 130;

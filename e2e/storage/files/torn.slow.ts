@@ -1,15 +1,6 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { describe, it } from 'node:test';
-import type { StorageError } from '../../../src/lib/server/storage/disk.ts';
-import { readLines } from '../../../src/lib/server/storage/startup/line-reader.ts';
-import { RestoredLog } from '../../../src/lib/server/storage/startup/restored-log.ts';
-import {
-  type FileEnd,
-  readSegment,
-} from '../../../src/lib/server/storage/startup/segment-reader.ts';
-import { isInDepth } from '../../../harness/support/depth.ts';
-import { newDirectory } from '../../../harness/support/directory.ts';
 import {
   append,
   diskWith,
@@ -22,6 +13,15 @@ import {
   using,
   withChecksum,
 } from '../../../harness/server/storage/support.ts';
+import { isInDepth } from '../../../harness/support/depth.ts';
+import { newDirectory } from '../../../harness/support/directory.ts';
+import type { StorageError } from '../../../src/lib/server/storage/disk.ts';
+import { readLines } from '../../../src/lib/server/storage/startup/line-reader.ts';
+import { RestoredLog } from '../../../src/lib/server/storage/startup/restored-log.ts';
+import {
+  type FileEnd,
+  readSegment,
+} from '../../../src/lib/server/storage/startup/segment-reader.ts';
 
 interface Loaded extends FileEnd {
   readonly restored: RestoredLog;

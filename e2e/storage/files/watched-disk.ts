@@ -1,8 +1,8 @@
 /** A disk that lists its calls, and fails those that a test selects. */
 import { basename } from 'node:path';
-import type { Disk } from '../../../src/lib/server/storage/disk.ts';
 import { quickDisk } from '../../../harness/server/storage/sealed-support.ts';
 import { failure } from '../../../harness/server/storage/support.ts';
+import type { Disk } from '../../../src/lib/server/storage/disk.ts';
 
 export interface Call {
   readonly name: keyof Disk;

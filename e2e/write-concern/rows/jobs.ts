@@ -1,6 +1,7 @@
 /** The results of JavaScript workers, and the ticks of schedules. */
-import { PermanentError, type ReplicatedLogClient } from '../../../src/client.ts';
+
 import { NEVER_MS } from '../../../harness/support/time.ts';
+import { PermanentError, type ReplicatedLogClient } from '../../../src/client.ts';
 import {
   type Cell,
   interruptBy,

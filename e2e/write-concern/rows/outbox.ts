@@ -1,10 +1,14 @@
 /** The outbox, on a real Postgres. It reports success when the row is no longer due, because no relay sends it again. */
 import type { TestContext } from 'node:test';
 import pg from 'pg';
+import {
+  type Postgres,
+  skipWithoutPostgres,
+  startPostgres,
+} from '../../../harness/support/postgres.ts';
+import { DEADLINE_MS, waitFor } from '../../../harness/support/wait.ts';
 import type { ReplicatedLogClient } from '../../../src/client.ts';
 import { Outbox } from '../../../src/postgres.ts';
-import { type Postgres, skipWithoutPostgres, startPostgres } from '../../../harness/support/postgres.ts';
-import { DEADLINE_MS, waitFor } from '../../../harness/support/wait.ts';
 import { type Cell, interruptBy, keepWaiting, limitBy, type Report, type Row } from '../table.ts';
 import { connect } from './support.ts';
 

@@ -1,8 +1,9 @@
 /** What several kinds of rows share: clients, signals for programs, and the outcome of a job. */
-import { ReplicatedLogClient } from '../../../src/client.ts';
-import { EventLog, event } from '../../../src/events.ts';
+
 import type { CommandRun } from '../../../harness/support/command.ts';
 import { DEADLINE_MS, waitFor } from '../../../harness/support/wait.ts';
+import { ReplicatedLogClient } from '../../../src/client.ts';
+import { EventLog, event } from '../../../src/events.ts';
 import { type Cell, interruptBy, type Report } from '../table.ts';
 
 const STOP_SIGNALS = ['SIGINT', 'SIGTERM'] as const;

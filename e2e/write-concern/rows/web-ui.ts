@@ -1,8 +1,9 @@
 /** The append form of the web UI, in a real browser. It reports success by showing the append as acknowledged. */
-import { open, skip } from '../../../harness/ui/browser/browser.ts';
+
 import type { Member } from '../../../harness/support/nodes/processes.ts';
 import { NEVER_MS } from '../../../harness/support/time.ts';
 import { waitFor } from '../../../harness/support/wait.ts';
+import { open, skip } from '../../../harness/ui/browser/browser.ts';
 import { type Cell, limitBy, type Report, type Row } from '../table.ts';
 
 /** The form offers no fraction of a second. */

@@ -26,10 +26,7 @@ import type {
   DeliveryId,
   Settlement,
 } from '../../../src/lib/server/consumers/delivery/delivery.ts';
-import type {
-  ResetRequest,
-  ResetTarget,
-} from '../../../src/lib/server/consumers/reset/reset.ts';
+import type { ResetRequest, ResetTarget } from '../../../src/lib/server/consumers/reset/reset.ts';
 import {
   type Metered,
   MeteredLog,
@@ -56,10 +53,7 @@ import {
   type ConsumerJournal,
   ConsumerReplica,
 } from '../../../src/lib/server/consumers/table/replica.ts';
-import type {
-  TableSnapshot,
-  TableStore,
-} from '../../../src/lib/server/consumers/table/table.ts';
+import type { TableSnapshot, TableStore } from '../../../src/lib/server/consumers/table/table.ts';
 import type { ColdLog } from '../../../src/lib/server/core/log/cold-log.ts';
 import { MEMORY } from '../../../src/lib/server/core/log/journal.ts';
 import { packMessages } from '../../../src/lib/server/core/log/messages.ts';

@@ -1,6 +1,6 @@
 /**
  * The simulator's invariants, by id. The error of a failed seed starts with the id, and each mutant
- * in `test/harness/mutants` lists the ids that it violates.
+ * in `harness/mutants` lists the ids that it violates.
  */
 import { AssertionError } from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';

@@ -3,7 +3,7 @@ import { seededRandom } from '../../../src/lib/server/runtime/random.ts';
 
 /**
  * A workload changes the order of all later events. Lower seeds have none, because the mutants and
- * the rare states in `seeds.slow.test.ts` depend on their exact order.
+ * the rare states in `seeds.slow.ts` depend on their exact order.
  */
 export const FIRST_WORKLOAD_SEED = 10_000;
 /** The seeds with tags and consumers, modulo 7. Other remainders would change the regression seeds. */

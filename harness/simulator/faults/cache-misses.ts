@@ -8,7 +8,7 @@ import { SimColdLog } from '../world/sim-cold-log.ts';
 /**
  * The seeds with cache misses, modulo 13. Keep these remainders: a prefetch changes the order of all
  * later events, and some seeds depend on that order. They are the regression seeds, the mutants'
- * seeds, and seed 29, which reaches the rare state `old-master-wakes` in `seeds.slow.test.ts`.
+ * seeds, and seed 29, which reaches the rare state `old-master-wakes` in `seeds.slow.ts`.
  */
 const REMAINDERS = [1, 4, 9, 10];
 

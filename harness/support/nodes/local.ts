@@ -3,11 +3,11 @@
  * or `TEST_TLS`, the nodes run as child processes.
  */
 import type { ClusterNode, Incarnation, Runtime } from '../../../src/lib/launcher/node.ts';
+import type { TestCluster } from './checked-cluster.ts';
 import { LocalNode } from './local-node.ts';
 import { createMemberStarters } from './member-starters.ts';
 import { type Environment, PROCESSES } from './node-process.ts';
 import { createStarters } from './starters.ts';
-import type { TestCluster } from './checked-cluster.ts';
 import { isTls } from './transport.ts';
 
 export { type Environment, kill } from './node-process.ts';

@@ -1,9 +1,9 @@
 /** Clusters of child processes, for tests that need real processes. Other tests use `local.ts`. */
 import type { ClusterNode } from '../../../src/lib/launcher/node.ts';
+import type { TestCluster } from './checked-cluster.ts';
 import { createMemberStarters } from './member-starters.ts';
 import { type NodeProcess, PROCESSES } from './node-process.ts';
 import { createStarters } from './starters.ts';
-import type { TestCluster } from './checked-cluster.ts';
 
 export { type Environment, kill, type LogLine, NodeProcess } from './node-process.ts';
 export { isClusterHealthy } from './starters.ts';

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { applyEdits } from '../../../harness/sdk/postgres/outbox-history/applications.ts';
-import { BUGS } from '../../../harness/sdk/postgres/outbox-history/planted-bugs.ts';
-import { INVARIANTS, type InvariantId } from '../../../harness/simulator/checks/invariant-ids.ts';
 import { validateMutant } from '../../../harness/mutants/mutant.ts';
 import { MUTANTS } from '../../../harness/mutants/mutants.ts';
 import { readSeeds } from '../../../harness/mutants/recorded-seeds.ts';
+import { applyEdits } from '../../../harness/sdk/postgres/outbox-history/applications.ts';
+import { BUGS } from '../../../harness/sdk/postgres/outbox-history/planted-bugs.ts';
+import { INVARIANTS, type InvariantId } from '../../../harness/simulator/checks/invariant-ids.ts';
 
 const SIMULATED = MUTANTS.filter(({ test }) => test === undefined);
 

@@ -1,7 +1,12 @@
 /** A version that resolved to the wrong commit, or to none, would silently skip checks. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { contains, NEWEST, RELEASES, missingHistory as skip } from '../../../harness/releases/history.ts';
+import {
+  contains,
+  NEWEST,
+  RELEASES,
+  missingHistory as skip,
+} from '../../../harness/releases/history.ts';
 
 it('each release contains exactly itself and the releases before it', { skip }, () => {
   for (const [index, release] of RELEASES.entries()) {

@@ -1,8 +1,8 @@
-/** A quick sample of simulations. `seeds.slow.test.ts` runs more, and the regression seeds. */
+/** A quick sample of simulations. `seeds.slow.ts` runs more, and the regression seeds. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { play } from '../../../harness/simulator/kinds.ts';
 import { QUICK_SEEDS } from '../../../harness/simulator/fixed-seeds.ts';
+import { play } from '../../../harness/simulator/kinds.ts';
 
 for (const [name, title] of [
   ['', 'a cluster with a fixed master'],

@@ -1,8 +1,8 @@
 /** The merged log output of the demo nodes. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { DemoLog } from '../../../src/lib/cli/demo-log.ts';
 import { waitFor } from '../../../harness/support/wait.ts';
+import { DemoLog } from '../../../src/lib/cli/demo-log.ts';
 
 /**
  * The output for these lines, keyed by node. Each is written once before and once after printing

@@ -4,9 +4,9 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
+import { newDirectory } from '../../../harness/support/directory.ts';
 import { PermanentError, Snooze } from '../../../src/client.ts';
 import { parseOutcome, takeOutcome } from '../../../src/lib/cli/consume/outcome.ts';
-import { newDirectory } from '../../../harness/support/directory.ts';
 
 describe('the text of an outcome', () => {
   it('snoozes for 0 to 366 days', () => {

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { programName } from '../../../src/lib/cli/program-name.ts';
 import { newDirectory } from '../../../harness/support/directory.ts';
+import { programName } from '../../../src/lib/cli/program-name.ts';
 
 const BINARY = 'node_modules/.bin/replicated-log';
 

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { describe, it } from 'node:test';
-import { Launcher } from '../../../src/lib/launcher/launcher.ts';
 import { newDirectory } from '../../../harness/support/directory.ts';
 import { messages, mustAppend } from '../../../harness/support/http/client.ts';
 import { PROCESSES } from '../../../harness/support/nodes/node-process.ts';
 import { ELECTION } from '../../../harness/support/nodes/timeouts.ts';
+import { Launcher } from '../../../src/lib/launcher/launcher.ts';
 
 describe('the launcher', () => {
   it('restarts a node with its port and its log, and removes temporary disks', async (t) => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Ports, reservePorts } from '../../../src/lib/launcher/ports.ts';
 import { range } from '../../../harness/support/range.ts';
+import { Ports, reservePorts } from '../../../src/lib/launcher/ports.ts';
 
 describe('the port allocator', () => {
   it('never returns a port twice, even across allocators and before it is bound', async () => {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { waitFor } from '../../../harness/support/wait.ts';
 import type { Command } from '../../../src/lib/streams/commands.ts';
 import { Compactor } from '../../../src/lib/streams/compaction.ts';
 import type { LogTailer } from '../../../src/lib/streams/log-tailer.ts';
 import { StateMachine } from '../../../src/lib/streams/state-machine.ts';
 import { Warnings } from '../../../src/lib/streams/warnings.ts';
-import { waitFor } from '../../../harness/support/wait.ts';
 
 const MIB = 1024 * 1024;
 

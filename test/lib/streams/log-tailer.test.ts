@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { waitFor } from '../../../harness/support/wait.ts';
 import type { ReplicatedLogClient, TailOptions } from '../../../src/client.ts';
 import { type Connect, LogTailer } from '../../../src/lib/streams/log-tailer.ts';
 import { LAG_MS } from '../../../src/lib/streams/read-route.ts';
-import { waitFor } from '../../../harness/support/wait.ts';
 
 const HOOKS = { prepare: async () => {}, onLoaded: () => {}, onNoSnapshot: () => {} };
 

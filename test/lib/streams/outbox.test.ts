@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { waitFor } from '../../../harness/support/wait.ts';
 import { type LoggedCommand, NO_DATA } from '../../../src/lib/streams/commands.ts';
 import { PendingCommands } from '../../../src/lib/streams/pending-commands.ts';
-import { waitFor } from '../../../harness/support/wait.ts';
 
 it('resends a command that predates the snapshot, and returns 503 while over 256 MiB is pending', async () => {
   const groups: [id: string, ops: string][] = [];

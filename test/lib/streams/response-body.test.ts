@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { Dice, seeds } from '../../../harness/server/support.ts';
 import { Content } from '../../../src/lib/streams/content.ts';
 import { buildBody, dataEvent } from '../../../src/lib/streams/response-body.ts';
 import type { Stream } from '../../../src/lib/streams/stream.ts';
-import { Dice, seeds } from '../../../harness/server/support.ts';
 
 /** The data of an event, as a client parses it. */
 function dataOf(slices: readonly string[]): string {

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { Dice, seeds } from '../../../harness/server/support.ts';
+import { apply, create } from '../../../harness/streams/support.ts';
+import { range } from '../../../harness/support/range.ts';
 import { type Command, encode } from '../../../src/lib/streams/commands.ts';
 import { Content } from '../../../src/lib/streams/content.ts';
 import { StateMachine } from '../../../src/lib/streams/state-machine.ts';
 import { isExpired, type Stream } from '../../../src/lib/streams/stream.ts';
-import { range } from '../../../harness/support/range.ts';
-import { Dice, seeds } from '../../../harness/server/support.ts';
-import { apply, create } from '../../../harness/streams/support.ts';
 
 describe('a fork', () => {
   it('is not copied if it exceeds a limit', (t) => {

@@ -1,8 +1,8 @@
 /** The cluster state that the web UI derives from `/health` of a node in any role. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Health, SecondaryHealth } from '../../../src/lib/ui/data/responses.d.ts';
 import { healthOf, openPage } from '../../../harness/ui/page.ts';
+import type { Health, SecondaryHealth } from '../../../src/lib/ui/data/responses.d.ts';
 
 const MEMBERS = ['a', 'b', 'c'].map((id) => ({ id, url: `http://${id}:8080` }));
 const LOG = {

@@ -1,9 +1,9 @@
 /** The history of a consumer that its charts show. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { openPage } from '../../../harness/ui/page.ts';
 import type { ConsumerSample } from '../../../src/lib/ui/data/consumer-monitor.js';
 import type { ConsumerStatus } from '../../../src/lib/ui/data/responses.d.ts';
-import { openPage } from '../../../harness/ui/page.ts';
 
 type Poll = [second: number, acked: number | undefined];
 

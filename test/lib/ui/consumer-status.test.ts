@@ -1,8 +1,8 @@
 /** The badges of a consumer, and the description of its rate limits. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { ConsumerStatus } from '../../../src/lib/ui/data/responses.d.ts';
 import { openPage } from '../../../harness/ui/page.ts';
+import type { ConsumerStatus } from '../../../src/lib/ui/data/responses.d.ts';
 
 type Figures = Partial<ConsumerStatus>;
 type Case = [what: string, figures: Figures, labels: string[]];

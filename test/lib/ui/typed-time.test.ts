@@ -1,8 +1,8 @@
 /** The time that the reset dialog shows is the time that the node uses. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parseTime } from '../../../src/lib/protocol/encoding/parse-time.ts';
 import { openPage } from '../../../harness/ui/page.ts';
+import { parseTime } from '../../../src/lib/protocol/encoding/parse-time.ts';
 
 const NOW = Date.parse('2026-12-24T23:10:00Z');
 const AGES = ['10m', '-10m', '1h30m', '1.5 hours', '1 day', '2 days ago', '3w', '9999w'];

@@ -4,10 +4,10 @@ import { createInterface } from 'node:readline';
 import type { TestContext } from 'node:test';
 import type { ReplicatedLogClient } from '../../../../src/client.ts';
 import { EventLog } from '../../../../src/events.ts';
+import { python } from '../../../python/support.ts';
 import type { HasUrl } from '../../../support/http/client.ts';
 import { DEADLINE_MS, waitFor } from '../../../support/wait.ts';
 import { DEFINITIONS } from '../../events/support.ts';
-import { python } from '../../../python/support.ts';
 
 /** For a test whose call would wait for ever without its option. */
 export const DEADLINE = { timeout: DEADLINE_MS };

@@ -2,8 +2,8 @@
 import type { TestContext } from 'node:test';
 import pg from 'pg';
 import { type Entry, ReplicatedLogClient } from '../../../../src/client.ts';
-import { Dice } from '../../../server/support.ts';
 import { backUp, newBackupPath, runRestore } from '../../../backup/support.ts';
+import { Dice } from '../../../server/support.ts';
 import { type Members, processes } from '../../../support/nodes/processes.ts';
 import { type Postgres, startPostgres, startReplica } from '../../../support/postgres.ts';
 import { waitFor } from '../../../support/wait.ts';

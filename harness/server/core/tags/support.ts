@@ -2,10 +2,7 @@
 
 import { TagFilter } from '../../../../src/lib/protocol/tags/tags.ts';
 import type { Log } from '../../../../src/lib/server/core/log/log.ts';
-import {
-  type PackedMessages,
-  packMessages,
-} from '../../../../src/lib/server/core/log/messages.ts';
+import { type PackedMessages, packMessages } from '../../../../src/lib/server/core/log/messages.ts';
 import { TagSearch } from '../../../../src/lib/server/core/tags/tag-search.ts';
 
 export const WRITER = { epoch: 1, writer: 'W' };

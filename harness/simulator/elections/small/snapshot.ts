@@ -1,7 +1,7 @@
 /**
  * Snapshots, fingerprints and restores an object graph. The code is generic and names no class or
  * field, so it cannot miss any state of a node. State captured in closures is invisible to it;
- * `fingerprints.slow.test.ts` detects that by comparing the successors of states with equal
+ * `fingerprints.slow.ts` detects that by comparing the successors of states with equal
  * fingerprints.
  *
  * Timestamps are numbers near `NOW`, which is what every clock reads whenever an event occurs. A

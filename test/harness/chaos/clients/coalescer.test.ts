@@ -1,11 +1,11 @@
 import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
+import { Workload } from '../../../../harness/chaos/clients/workload.ts';
+import type { Cluster } from '../../../../harness/chaos/clusters/cluster.ts';
+import { emptyHistory } from '../../../../harness/chaos/history.ts';
 import { serve } from '../../../../harness/server/replication/serve.ts';
 import { Dice } from '../../../../harness/server/support.ts';
 import { waitFor } from '../../../../harness/support/wait.ts';
-import type { Cluster } from '../../../../harness/chaos/clusters/cluster.ts';
-import { emptyHistory } from '../../../../harness/chaos/history.ts';
-import { Workload } from '../../../../harness/chaos/clients/workload.ts';
 
 /** Sends appends `a` and `b` to a fake node; returns the recorded findings. */
 async function appendTwo(t: TestContext, respond: (res: ServerResponse) => void) {

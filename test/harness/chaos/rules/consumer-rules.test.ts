@@ -1,5 +1,11 @@
 /** Handcrafted histories of a consumer, each with the violations that the checker must report. */
-import { LONG_MS, ordered, rule, run, type Setup } from '../../../../harness/chaos/rules/consumer-history.ts';
+import {
+  LONG_MS,
+  ordered,
+  rule,
+  run,
+  type Setup,
+} from '../../../../harness/chaos/rules/consumer-history.ts';
 
 rule(
   'missed message',

@@ -2,7 +2,12 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { checkHistory } from '../../../../harness/sdk/entities/model/check-history.ts';
-import { applyChange, type Call, createWallet, type Outcome } from '../../../../harness/sdk/entities/model/model.ts';
+import {
+  applyChange,
+  type Call,
+  createWallet,
+  type Outcome,
+} from '../../../../harness/sdk/entities/model/model.ts';
 
 const BEFORE = [{ state: createWallet('a'), version: 0 }];
 const AFTER = [

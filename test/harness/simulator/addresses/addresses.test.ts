@@ -1,11 +1,11 @@
 /** Members whose pods are replaced while DNS is late, and whose old addresses go to other pods. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { MemberList } from '../../../../src/lib/server/core/member-list.ts';
-import { isInDepth } from '../../../../harness/support/depth.ts';
-import { range } from '../../../../harness/support/range.ts';
 import { POLL } from '../../../../harness/simulator/addresses/pod-effects.ts';
 import { StatefulSet } from '../../../../harness/simulator/addresses/stateful-set.ts';
+import { isInDepth } from '../../../../harness/support/depth.ts';
+import { range } from '../../../../harness/support/range.ts';
+import type { MemberList } from '../../../../src/lib/server/core/member-list.ts';
 
 const SEEDS = range(1, Number(process.env.SEEDS ?? (isInDepth ? 200 : 12)));
 const REPLACEMENTS = 8;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { DEADLINE_MS } from '../../../../harness/support/wait.ts';
 import { startMembers } from '../../../../harness/support/nodes/local.ts';
+import { DEADLINE_MS } from '../../../../harness/support/wait.ts';
 
 it('a second stop ends the leadership transfer of the first', {
   timeout: DEADLINE_MS,

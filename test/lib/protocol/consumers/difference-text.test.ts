@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { settingsOf } from '../../../../harness/server/consumers/consumer-harness.ts';
 import {
   explainDifference,
   formatFilterCommand,
 } from '../../../../src/lib/protocol/consumers/difference-text.ts';
-import { settingsOf } from '../../../../harness/server/consumers/consumer-harness.ts';
 
 describe('consumer-differs', () => {
   it('names the consumer and both filters, and ends with the command', () => {

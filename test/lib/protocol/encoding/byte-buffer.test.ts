@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { Dice, seeds } from '../../../../harness/server/support.ts';
 import {
   BUFFER_FREE_BYTES,
   ByteBudget,
   ByteBuffer,
   TooManyBytes,
 } from '../../../../src/lib/protocol/encoding/byte-buffer.ts';
-import { Dice, seeds } from '../../../../harness/server/support.ts';
 
 describe('ByteBuffer', () => {
   it('returns the concatenation of its chunks, for 200 random splits', () => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { Dice, seeds, textOf } from '../../../../harness/server/support.ts';
 import { ByteBudget } from '../../../../src/lib/protocol/encoding/byte-buffer.ts';
 import { LineSplitter, LineTooLong } from '../../../../src/lib/protocol/encoding/lines.ts';
-import { Dice, seeds, textOf } from '../../../../harness/server/support.ts';
 
 /** The lines of these chunks. Text after the last newline is marked with '...'. */
 function split(chunks: readonly (string | Buffer)[], bytesMax = 1000): string[] {

@@ -1,6 +1,8 @@
 /** The rules for tags, their sizes, and the evaluation of filters. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { filterOf } from '../../../../harness/server/core/tags/support.ts';
+import { range } from '../../../../harness/support/range.ts';
 import {
   brokenTagRule,
   haveSameTags,
@@ -8,8 +10,6 @@ import {
   sizeOfTags,
 } from '../../../../src/lib/protocol/tags/tags.ts';
 import { placesMatching } from '../../../../src/lib/server/core/tags/index-match.ts';
-import { range } from '../../../../harness/support/range.ts';
-import { filterOf } from '../../../../harness/server/core/tags/support.ts';
 
 describe('a tag', () => {
   it('may have 1 to 255 bytes of UTF-8', () => {

@@ -2,16 +2,22 @@
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { runInNewContext } from 'node:vm';
+import { deliver, INFO, scriptedNode } from '../../../../harness/sdk/client/consume/fake-node.ts';
+import { mockPauses, startWorker } from '../../../../harness/sdk/client/consume/support.ts';
+import {
+  accept,
+  fakeNode,
+  inTurn,
+  json,
+  rejectWith,
+} from '../../../../harness/sdk/client/support.ts';
+import { buildTick, HOURLY, TICKS } from '../../../../harness/sdk/events/schedule-support.ts';
+import { DEFINITIONS, PAID, setUp } from '../../../../harness/sdk/events/support.ts';
+import { waitFor } from '../../../../harness/support/wait.ts';
 import { NoAnswerError } from '../../../../src/client.ts';
 import { EventLog } from '../../../../src/events.ts';
 import { warnOnRejection } from '../../../../src/lib/sdk/client/callbacks.ts';
 import { Outbox } from '../../../../src/postgres.ts';
-import { waitFor } from '../../../../harness/support/wait.ts';
-import { deliver, INFO, scriptedNode } from '../../../../harness/sdk/client/consume/fake-node.ts';
-import { mockPauses, startWorker } from '../../../../harness/sdk/client/consume/support.ts';
-import { buildTick, HOURLY, TICKS } from '../../../../harness/sdk/events/schedule-support.ts';
-import { DEFINITIONS, PAID, setUp } from '../../../../harness/sdk/events/support.ts';
-import { accept, fakeNode, inTurn, json, rejectWith } from '../../../../harness/sdk/client/support.ts';
 
 const reject = () => Promise.reject(new Error('broken callback'));
 

@@ -1,12 +1,19 @@
 /** Calls that depend on the end of the log or on time: `expectedLength`, `last` and `since`. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { ProblemError } from '../../../../src/client.ts';
+import { startNodes } from '../../../../harness/sdk/client/layouts.ts';
+import {
+  clientOf,
+  collected,
+  fakeNode,
+  rejectWith,
+  seqsOf,
+  validateResponses,
+} from '../../../../harness/sdk/client/support.ts';
 import { request } from '../../../../harness/support/http/client.ts';
 import { NEVER_MS } from '../../../../harness/support/time.ts';
 import { waitFor } from '../../../../harness/support/wait.ts';
-import { startNodes } from '../../../../harness/sdk/client/layouts.ts';
-import { clientOf, collected, fakeNode, rejectWith, seqsOf, validateResponses } from '../../../../harness/sdk/client/support.ts';
+import { ProblemError } from '../../../../src/client.ts';
 
 validateResponses();
 

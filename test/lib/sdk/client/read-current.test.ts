@@ -1,8 +1,8 @@
 /** The ranges of `readCurrent`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ReplicatedLogClient } from '../../../../src/client.ts';
 import { startRecovered } from '../../../../harness/support/nodes/local.ts';
+import { ReplicatedLogClient } from '../../../../src/client.ts';
 
 test('readCurrent', async (t) => {
   const log = new ReplicatedLogClient({ nodes: [(await startRecovered(t, [])).url] });

@@ -4,9 +4,6 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { NoAnswerError, ProblemError, ReplicatedLogClient } from '../../../../src/client.ts';
-import { freePort } from '../../../../harness/support/nodes/port.ts';
-import { waitFor } from '../../../../harness/support/wait.ts';
 import {
   accept,
   clientOf,
@@ -19,6 +16,9 @@ import {
   rejectWith,
   SHORT_TIMEOUT,
 } from '../../../../harness/sdk/client/support.ts';
+import { freePort } from '../../../../harness/support/nodes/port.ts';
+import { waitFor } from '../../../../harness/support/wait.ts';
+import { NoAnswerError, ProblemError, ReplicatedLogClient } from '../../../../src/client.ts';
 
 const failures: Record<string, Handler> = {
   'a 503': rejectWith(503, 'recovering'),

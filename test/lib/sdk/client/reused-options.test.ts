@@ -1,9 +1,17 @@
 /** Changing an options object after a call has returned does not affect that call. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { ReplicatedLogClient } from '../../../../src/client.ts';
+import {
+  clientOf,
+  collected,
+  fakeNode,
+  inTurn,
+  json,
+  rejectWith,
+  seqsOf,
+} from '../../../../harness/sdk/client/support.ts';
 import { startRecovered } from '../../../../harness/support/nodes/local.ts';
-import { clientOf, collected, fakeNode, inTurn, json, rejectWith, seqsOf } from '../../../../harness/sdk/client/support.ts';
+import { ReplicatedLogClient } from '../../../../src/client.ts';
 
 const FUTURE = Date.UTC(2200, 0);
 

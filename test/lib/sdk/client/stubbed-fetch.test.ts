@@ -1,12 +1,12 @@
 /** A test may replace the global `fetch` while a client that it shares with earlier tests has an open stream. */
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
-import { BulkStream } from '../../../../src/lib/sdk/client/line-stream/bulk-stream.ts';
-import { StreamOpener } from '../../../../src/lib/sdk/client/line-stream/stream-opener.ts';
-import { startMaster } from '../../../../harness/support/nodes/local.ts';
-import { waitFor } from '../../../../harness/support/wait.ts';
 import { startWorker } from '../../../../harness/sdk/client/consume/support.ts';
 import { clientOf, disableStreamBackoff } from '../../../../harness/sdk/client/support.ts';
+import { startMaster } from '../../../../harness/support/nodes/local.ts';
+import { waitFor } from '../../../../harness/support/wait.ts';
+import { BulkStream } from '../../../../src/lib/sdk/client/line-stream/bulk-stream.ts';
+import { StreamOpener } from '../../../../src/lib/sdk/client/line-stream/stream-opener.ts';
 
 /** Returns a client, and a function that finds the open stream which has sent a line with some text. */
 async function setUp(t: TestContext) {

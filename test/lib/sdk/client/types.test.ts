@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { fakeNode, json } from '../../../../harness/sdk/client/support.ts';
 import {
   type Health,
   NoAnswerError,
@@ -12,7 +13,6 @@ import {
   type ReadOptions,
   type ReplicatedLogClient,
 } from '../../../../src/client.ts';
-import { fakeNode, json } from '../../../../harness/sdk/client/support.ts';
 
 const COLOURS: Record<Health['role'], string> = {
   master: 'green',

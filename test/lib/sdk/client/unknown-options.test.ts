@@ -1,8 +1,8 @@
 /** Misspelled options throw, and other unknown options get one warning. So do values that no request can carry. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { ReplicatedLogClient } from '../../../../src/client.ts';
 import { fakeNode, rejectWith } from '../../../../harness/sdk/client/support.ts';
+import { ReplicatedLogClient } from '../../../../src/client.ts';
 
 type Call = (client: ReplicatedLogClient, options: object) => Promise<unknown>;
 

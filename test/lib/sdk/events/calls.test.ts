@@ -1,10 +1,17 @@
 /** The calls of `EventLog` against a real node: filters, batches, results and invalid messages. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { Snooze } from '../../../../src/client.ts';
-import { range } from '../../../../harness/support/range.ts';
 import { collected, seqsOf } from '../../../../harness/sdk/client/support.ts';
-import { drain, listEvents, MAILED, PAID, PLACED, setUp } from '../../../../harness/sdk/events/support.ts';
+import {
+  drain,
+  listEvents,
+  MAILED,
+  PAID,
+  PLACED,
+  setUp,
+} from '../../../../harness/sdk/events/support.ts';
+import { range } from '../../../../harness/support/range.ts';
+import { Snooze } from '../../../../src/client.ts';
 
 const INVALID = [
   'secret',

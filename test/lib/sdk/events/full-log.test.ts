@@ -1,16 +1,16 @@
 /** `events.work` while the log or the disk is full. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import type { ConsumeOptions } from '../../../../src/client.ts';
-import { EventLog, event } from '../../../../src/events.ts';
+import { clientOf, fakeNode, rejectWith } from '../../../../harness/sdk/client/support.ts';
+import { listEvents } from '../../../../harness/sdk/events/support.ts';
 import { newDirectory } from '../../../../harness/support/directory.ts';
 import { type Environment, startMaster } from '../../../../harness/support/nodes/local.ts';
 import { SMALL_DISK } from '../../../../harness/support/nodes/node-process.ts';
 import { processes } from '../../../../harness/support/nodes/processes.ts';
 import { createStarters } from '../../../../harness/support/nodes/starters.ts';
 import { waitFor } from '../../../../harness/support/wait.ts';
-import { clientOf, fakeNode, rejectWith } from '../../../../harness/sdk/client/support.ts';
-import { listEvents } from '../../../../harness/sdk/events/support.ts';
+import type { ConsumeOptions } from '../../../../src/client.ts';
+import { EventLog, event } from '../../../../src/events.ts';
 
 const DEFINITIONS = { job: event(), done: event<{ text: string }>(() => ['tenant:é']) };
 const LIMIT_BYTES = 10_000;

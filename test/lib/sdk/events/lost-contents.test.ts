@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { runInNewContext } from 'node:vm';
-import { EventLog, event } from '../../../../src/events.ts';
 import { range } from '../../../../harness/support/range.ts';
+import { EventLog, event } from '../../../../src/events.ts';
 
 /** Appends each event through a new `EventLog`, and returns the stored messages and the warned places. */
 async function append(t: TestContext, ...events: object[]) {

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { z } from 'zod';
-import { EventLog, event } from '../../../../src/events.ts';
-import { listEvents, setUp } from '../../../../harness/sdk/events/support.ts';
 import { findExcerpt, runCode } from '../../../../harness/manual/excerpts.ts';
 import { PAGES, readSection, textOf } from '../../../../harness/manual/pages.ts';
+import { listEvents, setUp } from '../../../../harness/sdk/events/support.ts';
+import { EventLog, event } from '../../../../src/events.ts';
 
 const PAGE = 'docs/build/events.md';
 const money = event<{ wallet: string; cents: number }>((e) => [`wallet:${e.wallet}`]);

@@ -4,11 +4,11 @@ import { it, type TestContext } from 'node:test';
 import * as openTelemetry from '@opentelemetry/api';
 import { suppressTracing } from '@opentelemetry/core';
 import { z } from 'zod';
-import { EventLog, type EventLogOptions, event } from '../../../../src/events.ts';
+import { textOf } from '../../../../harness/manual/pages.ts';
 import { recordSpans } from '../../../../harness/sdk/events/spans.ts';
 import { listEvents, PAID, setUp } from '../../../../harness/sdk/events/support.ts';
 import { waitFor } from '../../../../harness/support/wait.ts';
-import { textOf } from '../../../../harness/manual/pages.ts';
+import { EventLog, type EventLogOptions, event } from '../../../../src/events.ts';
 
 /** Runs the page's worker for two events, and returns the names of the spans before it is stopped. */
 async function traceWorker(

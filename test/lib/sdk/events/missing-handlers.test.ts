@@ -1,10 +1,10 @@
 /** How long `work` postpones a job that has no handler. */
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
+import { range } from '../../../../harness/support/range.ts';
 import { PermanentError, Snooze } from '../../../../src/client.ts';
 import { OPEN_MAX } from '../../../../src/lib/protocol/consumers/limits.ts';
 import { MissingHandlers } from '../../../../src/lib/sdk/events/missing-handlers.ts';
-import { range } from '../../../../harness/support/range.ts';
 
 const WEEK = 7 * 24 * 60;
 

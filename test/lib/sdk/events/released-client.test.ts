@@ -1,13 +1,26 @@
 /** Typed events beside the libraries of 0.6.0, which are another bundle with their own classes. */
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
-import { ReplicatedLogClient, Snooze } from '../../../../src/client.ts';
-import { EventLog, InvalidEventError, type Job } from '../../../../src/events.ts';
 import { missingHistory as skip } from '../../../../harness/releases/history.ts';
 import { importLibraries } from '../../../../harness/releases/libraries.ts';
 import { QUICK } from '../../../../harness/sdk/client/support.ts';
-import { HOURLY, startSchedule, stopClock, timeAt, waitForTick } from '../../../../harness/sdk/events/schedule-support.ts';
-import { DEFINITIONS, drain, listEvents, MAILED, PAID, setUp } from '../../../../harness/sdk/events/support.ts';
+import {
+  HOURLY,
+  startSchedule,
+  stopClock,
+  timeAt,
+  waitForTick,
+} from '../../../../harness/sdk/events/schedule-support.ts';
+import {
+  DEFINITIONS,
+  drain,
+  listEvents,
+  MAILED,
+  PAID,
+  setUp,
+} from '../../../../harness/sdk/events/support.ts';
+import { ReplicatedLogClient, Snooze } from '../../../../src/client.ts';
+import { EventLog, InvalidEventError, type Job } from '../../../../src/events.ts';
 
 type PaidJob = Job<typeof DEFINITIONS, 'paid'>;
 

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { type } from 'arktype';
 import { z } from 'zod';
-import { type EventDefinition, EventLog, event } from '../../../../src/events.ts';
 import { drain, listEvents, setUp } from '../../../../harness/sdk/events/support.ts';
+import { type EventDefinition, EventLog, event } from '../../../../src/events.ts';
 
 const FIELDS = {
   order: z.string(),

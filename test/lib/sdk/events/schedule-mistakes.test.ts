@@ -1,10 +1,6 @@
 /** `events.schedule` with a short retention, a wrong `next`, a wrong clock, and results that copy its tags. */
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
-import { EventLog, type ScheduleOptions } from '../../../../src/events.ts';
-import { startMaster } from '../../../../harness/support/nodes/local.ts';
-import { range } from '../../../../harness/support/range.ts';
-import { waitFor } from '../../../../harness/support/wait.ts';
 import { clientOf } from '../../../../harness/sdk/client/support.ts';
 import {
   appendTick,
@@ -20,6 +16,10 @@ import {
   timeAt,
   waitForTick,
 } from '../../../../harness/sdk/events/schedule-support.ts';
+import { startMaster } from '../../../../harness/support/nodes/local.ts';
+import { range } from '../../../../harness/support/range.ts';
+import { waitFor } from '../../../../harness/support/wait.ts';
+import { EventLog, type ScheduleOptions } from '../../../../src/events.ts';
 
 const findNextHour = (after: Date | number) =>
   new Date((Math.floor(+after / HOUR_MS) + 1) * HOUR_MS);

@@ -1,11 +1,11 @@
 /** Copies of a schedule with `since` through restarts, trims and skewed clocks, on a virtual clock and a model of the log. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { buildTick, TICKS } from '../../../../harness/sdk/events/schedule-support.ts';
+import { range } from '../../../../harness/support/range.ts';
 import { ConflictError, NoAnswerError } from '../../../../src/client.ts';
 import { EventLog } from '../../../../src/events.ts';
 import { seededRandom } from '../../../../src/lib/server/runtime/random.ts';
-import { range } from '../../../../harness/support/range.ts';
-import { buildTick, TICKS } from '../../../../harness/sdk/events/schedule-support.ts';
 
 const SEEDS = range(1, 30);
 const RETAIN_MS = 40_000;

@@ -1,9 +1,6 @@
 /** `events.schedule` with `since`. The node's retention runs in real time, so most tests trim by hand. */
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
-import { NoAnswerError } from '../../../../src/client.ts';
-import type { ScheduleOptions } from '../../../../src/events.ts';
-import { waitFor } from '../../../../harness/support/wait.ts';
 import { startNodes } from '../../../../harness/sdk/client/layouts.ts';
 import { clientOf } from '../../../../harness/sdk/client/support.ts';
 import {
@@ -18,6 +15,9 @@ import {
   timeAt,
   waitForTick,
 } from '../../../../harness/sdk/events/schedule-support.ts';
+import { waitFor } from '../../../../harness/support/wait.ts';
+import { NoAnswerError } from '../../../../src/client.ts';
+import type { ScheduleOptions } from '../../../../src/events.ts';
 
 const since = new Date(timeAt('00:00'));
 

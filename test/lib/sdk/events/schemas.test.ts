@@ -6,10 +6,10 @@ import { inspect } from 'node:util';
 import { type } from 'arktype';
 import * as v from 'valibot';
 import { z } from 'zod';
-import { EventLog, event, InvalidEventError } from '../../../../src/events.ts';
-import { range } from '../../../../harness/support/range.ts';
 import { collected } from '../../../../harness/sdk/client/support.ts';
 import { listEvents, PAID, setUp } from '../../../../harness/sdk/events/support.ts';
+import { range } from '../../../../harness/support/range.ts';
+import { EventLog, event, InvalidEventError } from '../../../../src/events.ts';
 
 const tag = (e: { name: string }) => [`name:${e.name}`];
 const ZOD = z.strictObject({

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import * as v from 'valibot';
 import { z } from 'zod';
-import { EventLog, event, type InvalidEventError } from '../../../../src/events.ts';
 import { drain, listEvents, setUp } from '../../../../harness/sdk/events/support.ts';
+import { EventLog, event, type InvalidEventError } from '../../../../src/events.ts';
 
 const parse = (text: string): unknown => JSON.parse(text);
 const DEFINITIONS = {

@@ -2,10 +2,18 @@
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import * as openTelemetry from '@opentelemetry/api';
+import { listAncestors, recordSpans } from '../../../../harness/sdk/events/spans.ts';
+import {
+  DEFINITIONS,
+  drain,
+  listEvents,
+  MAILED,
+  PAID,
+  PLACED,
+  setUp,
+} from '../../../../harness/sdk/events/support.ts';
 import { Snooze } from '../../../../src/client.ts';
 import { EventLog } from '../../../../src/events.ts';
-import { listAncestors, recordSpans } from '../../../../harness/sdk/events/spans.ts';
-import { DEFINITIONS, drain, listEvents, MAILED, PAID, PLACED, setUp } from '../../../../harness/sdk/events/support.ts';
 
 const { context, trace, SpanKind, SpanStatusCode } = openTelemetry;
 const REMOTE = { traceId: 'a'.repeat(32), spanId: 'b'.repeat(16), traceFlags: 1 };

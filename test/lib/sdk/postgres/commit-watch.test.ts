@@ -1,11 +1,11 @@
 /** The extra polls after an `add`, on a virtual clock. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { range } from '../../../../harness/support/range.ts';
+import { NEVER_MS } from '../../../../harness/support/time.ts';
 import { CancelScope } from '../../../../src/lib/sdk/client/cancel-scope.ts';
 import { CommitWatch } from '../../../../src/lib/sdk/postgres/commit-watch.ts';
 import { PollTimer } from '../../../../src/lib/sdk/postgres/poll-timer.ts';
-import { range } from '../../../../harness/support/range.ts';
-import { NEVER_MS } from '../../../../harness/support/time.ts';
 
 /** Runs for 2 s, and returns the times of the extra polls, and of those that may take the lease. */
 function simulate(addTimes: readonly number[], otherRowsPerMs = 0) {

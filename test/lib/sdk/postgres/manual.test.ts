@@ -1,4 +1,4 @@
-/** Checks that docs/build/sql.md and jobs.md quote code that the tests in `test/neighbours/` run. */
+/** Checks that docs/build/sql.md and jobs.md quote code that the tests in `e2e/outbox/` run. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { readSection, textOf } from '../../../../harness/manual/pages.ts';

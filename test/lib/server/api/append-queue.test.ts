@@ -2,6 +2,13 @@
 
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { serve } from '../../../../harness/server/api/serve.ts';
+import { messagesOf } from '../../../../harness/server/support.ts';
+import { SimColdLog } from '../../../../harness/simulator/world/sim-cold-log.ts';
+import { append, post, request } from '../../../../harness/support/http/client.ts';
+import { openRaw, rawAppend } from '../../../../harness/support/http/raw.ts';
+import { range } from '../../../../harness/support/range.ts';
+import { waitFor } from '../../../../harness/support/wait.ts';
 import { ConsumerReplica } from '../../../../src/lib/server/consumers/table/replica.ts';
 import { SLICE_STEPS_MAX } from '../../../../src/lib/server/core/append-queue.ts';
 import { STEP_KEYS_MAX } from '../../../../src/lib/server/core/keys/key-lookup.ts';
@@ -10,13 +17,6 @@ import { type Journal, MEMORY } from '../../../../src/lib/server/core/log/journa
 import { memoryBudget } from '../../../../src/lib/server/http/memory-budget.ts';
 import { Logger } from '../../../../src/lib/server/runtime/logging/logger.ts';
 import { buildRole, parseConfig } from '../../../../src/lib/server/runtime/start.ts';
-import { SimColdLog } from '../../../../harness/simulator/world/sim-cold-log.ts';
-import { append, post, request } from '../../../../harness/support/http/client.ts';
-import { openRaw, rawAppend } from '../../../../harness/support/http/raw.ts';
-import { range } from '../../../../harness/support/range.ts';
-import { waitFor } from '../../../../harness/support/wait.ts';
-import { messagesOf } from '../../../../harness/server/support.ts';
-import { serve } from '../../../../harness/server/api/serve.ts';
 
 const NDJSON = { 'content-type': 'application/x-ndjson' };
 

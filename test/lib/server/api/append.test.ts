@@ -1,10 +1,10 @@
 /** Appends that a node defers or rejects. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { AppendRequest } from '../../../../src/lib/server/core/appends.ts';
-import { waitFor } from '../../../../harness/support/wait.ts';
-import { textOf } from '../../../../harness/server/support.ts';
 import { serveRoutes } from '../../../../harness/server/api/served-routes.ts';
+import { textOf } from '../../../../harness/server/support.ts';
+import { waitFor } from '../../../../harness/support/wait.ts';
+import type { AppendRequest } from '../../../../src/lib/server/core/appends.ts';
 
 const headers = { 'content-type': 'application/json' };
 

@@ -2,6 +2,10 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { describe, it, type TestContext } from 'node:test';
+import { fakeNode, json } from '../../../../harness/sdk/client/support.ts';
+import { serve } from '../../../../harness/server/api/serve.ts';
+import { openRaw } from '../../../../harness/support/http/raw.ts';
+import { DEADLINE_MS, waitFor } from '../../../../harness/support/wait.ts';
 import { HttpProblem } from '../../../../src/lib/protocol/problems.ts';
 import {
   AtMaster,
@@ -17,10 +21,6 @@ import {
 import { JSON_ONLY, type Route, route } from '../../../../src/lib/server/http/inbound/server.ts';
 import { Partition } from '../../../../src/lib/server/replication/partition.ts';
 import { FORWARDED } from '../../../../src/lib/server/wire/forwarded.ts';
-import { fakeNode, json } from '../../../../harness/sdk/client/support.ts';
-import { openRaw } from '../../../../harness/support/http/raw.ts';
-import { DEADLINE_MS, waitFor } from '../../../../harness/support/wait.ts';
-import { serve } from '../../../../harness/server/api/serve.ts';
 
 /** An elected master whose leadership checks the test ends. If it steps down, the next master is at this URL. */
 function fakeMaster(url = '') {

@@ -1,7 +1,6 @@
 /** `GET /backup`. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { BACKUPS_MAX } from '../../../../src/lib/server/api/limits.ts';
 import {
   acks,
   assertStatus,
@@ -11,6 +10,7 @@ import {
 } from '../../../../harness/support/http/client.ts';
 import { startCluster, startSecondary } from '../../../../harness/support/nodes/local.ts';
 import { waitFor } from '../../../../harness/support/wait.ts';
+import { BACKUPS_MAX } from '../../../../src/lib/server/api/limits.ts';
 
 describe('GET /backup', () => {
   it('sends a head and the committed entries, from the start or after a backup', async (t) => {

@@ -1,14 +1,14 @@
 /** The master's side of a bulk stream, on which a member forwards appends. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { serveRoutes } from '../../../../harness/server/api/served-routes.ts';
+import { textOf } from '../../../../harness/server/support.ts';
+import { openRaw } from '../../../../harness/support/http/raw.ts';
+import { waitFor } from '../../../../harness/support/wait.ts';
 import type { AppendRequest } from '../../../../src/lib/server/core/appends.ts';
 import { Log } from '../../../../src/lib/server/core/log/log.ts';
 import type { WaitListener } from '../../../../src/lib/server/core/placement.ts';
 import { BODY_TIMEOUT_MS, HEADER_BYTES_MAX } from '../../../../src/lib/server/http/limits.ts';
-import { openRaw } from '../../../../harness/support/http/raw.ts';
-import { waitFor } from '../../../../harness/support/wait.ts';
-import { textOf } from '../../../../harness/server/support.ts';
-import { serveRoutes } from '../../../../harness/server/api/served-routes.ts';
 
 /**
  * A fake master. Appends with w=2 wait in `waiting`, and the message `b` is rejected with

@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import type { IncomingMessage } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
+import { DOCUMENT, objects } from '../../../../harness/openapi/document.ts';
+import { serve } from '../../../../harness/server/api/serve.ts';
+import { send, sendFrom } from '../../../../harness/support/http/cross-origin.ts';
 import { CorsOrigins } from '../../../../src/lib/server/api/cors-origins.ts';
 import { webUiRoute } from '../../../../src/lib/server/api/web-ui.ts';
 import { sendJson } from '../../../../src/lib/server/http/inbound/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../../../../src/lib/server/http/inbound/server.ts';
-import { DOCUMENT, objects } from '../../../../harness/openapi/document.ts';
-import { send, sendFrom } from '../../../../harness/support/http/cross-origin.ts';
-import { serve } from '../../../../harness/server/api/serve.ts';
 
 type Port = ConstructorParameters<typeof CorsOrigins>[0];
 

@@ -1,10 +1,10 @@
 /** CSRF and DNS rebinding protection of a node that requires no token. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { serve } from '../../../../harness/server/api/serve.ts';
+import { send } from '../../../../harness/support/http/cross-origin.ts';
 import { sendJson } from '../../../../src/lib/server/http/inbound/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../../../../src/lib/server/http/inbound/server.ts';
-import { send } from '../../../../harness/support/http/cross-origin.ts';
-import { serve } from '../../../../harness/server/api/serve.ts';
 
 type RequestHeaders = Record<string, string>;
 

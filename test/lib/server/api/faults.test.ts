@@ -1,12 +1,12 @@
 /** Which nodes `/secondaries/{id}/faults` forwards requests to. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { serve } from '../../../../harness/server/api/serve.ts';
+import { request } from '../../../../harness/support/http/client.ts';
 import { faultRoutes, secondaryFaultRoutes } from '../../../../src/lib/server/api/faults.ts';
 import type { NodePort } from '../../../../src/lib/server/api/ports.ts';
 import { Secondary } from '../../../../src/lib/server/core/secondary.ts';
 import { Partition } from '../../../../src/lib/server/replication/partition.ts';
-import { request } from '../../../../harness/support/http/client.ts';
-import { serve } from '../../../../harness/server/api/serve.ts';
 
 const NO_FAULTS = { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 };
 

@@ -2,14 +2,14 @@
 
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { ConsumerReplica } from '../../../../src/lib/server/consumers/table/replica.ts';
-import { Logger } from '../../../../src/lib/server/runtime/logging/logger.ts';
-import { buildRole, parseConfig } from '../../../../src/lib/server/runtime/start.ts';
 import { clientOf } from '../../../../harness/sdk/client/support.ts';
+import { serve } from '../../../../harness/server/api/serve.ts';
 import { append, post } from '../../../../harness/support/http/client.ts';
 import { range } from '../../../../harness/support/range.ts';
 import { waitFor } from '../../../../harness/support/wait.ts';
-import { serve } from '../../../../harness/server/api/serve.ts';
+import { ConsumerReplica } from '../../../../src/lib/server/consumers/table/replica.ts';
+import { Logger } from '../../../../src/lib/server/runtime/logging/logger.ts';
+import { buildRole, parseConfig } from '../../../../src/lib/server/runtime/start.ts';
 
 const HOLD = { tags: ['paid'], holdRetention: true };
 

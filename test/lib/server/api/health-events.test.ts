@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
+import { range } from '../../../../harness/support/range.ts';
 import { HealthFeed, hasChanged } from '../../../../src/lib/server/api/health-events.ts';
 import type { RequestContext } from '../../../../src/lib/server/http/inbound/request-context.ts';
-import { range } from '../../../../harness/support/range.ts';
 
 type Times = readonly [lastSeenMsAgo: number | null, nextAttemptInMs: number | null];
 

@@ -1,11 +1,11 @@
 /** `/members` and `POST /readers`: validation, calls to the core, and responses. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { serve } from '../../../../harness/server/api/serve.ts';
+import { request } from '../../../../harness/support/http/client.ts';
 import { membersRoutes } from '../../../../src/lib/server/api/members.ts';
 import type { NodePort } from '../../../../src/lib/server/api/ports.ts';
 import type { ChangeRequest } from '../../../../src/lib/server/core/election/member-changes.ts';
-import { request } from '../../../../harness/support/http/client.ts';
-import { serve } from '../../../../harness/server/api/serve.ts';
 
 const A = { id: 'a', url: 'http://a:1', epoch: 4 };
 const LIST = { epoch: 4, version: 2, members: [{ id: 'a', url: 'http://a:1', disk: 'first:a' }] };

@@ -1,10 +1,10 @@
 /** A receipt lists the nodes that had acknowledged the message when its write concern was met. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { serveRoutes } from '../../../../harness/server/api/served-routes.ts';
 import { Log } from '../../../../src/lib/server/core/log/log.ts';
 import { packMessages } from '../../../../src/lib/server/core/log/messages.ts';
 import type { WaitListener } from '../../../../src/lib/server/core/placement.ts';
-import { serveRoutes } from '../../../../harness/server/api/served-routes.ts';
 
 /** A fake master with one entry on two nodes, one of which is lost right after its ack. */
 function losingPort(): object {

@@ -4,11 +4,11 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { Script } from 'node:vm';
-import type { NodePort } from '../../../../src/lib/server/api/ports.ts';
-import { nodeRoutes, type RoutesOptions } from '../../../../src/lib/server/api/routes.ts';
-import { request } from '../../../../harness/support/http/client.ts';
 import { serve } from '../../../../harness/server/api/serve.ts';
 import { MASTER, ROUTES } from '../../../../harness/server/api/served-routes.ts';
+import { request } from '../../../../harness/support/http/client.ts';
+import type { NodePort } from '../../../../src/lib/server/api/ports.ts';
+import { nodeRoutes, type RoutesOptions } from '../../../../src/lib/server/api/routes.ts';
 
 const masterLength = () => Promise.resolve(0);
 

@@ -1,13 +1,17 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { journalWith, ManualStore } from '../../../../harness/server/consumers/consumer-harness.ts';
+import {
+  consuming,
+  electedWith,
+  RequestHarness,
+} from '../../../../harness/server/consumers/request-harness.ts';
+import { MASTER } from '../../../../harness/server/core/master-harness.ts';
 import { MAJORITY_WAIT_MS } from '../../../../src/lib/protocol/consumers/limits.ts';
 import { runCommand, withConsumer } from '../../../../src/lib/server/consumers/access.ts';
 import { deleteConsumer, retryMessages } from '../../../../src/lib/server/consumers/commands.ts';
 import { MeteredLog } from '../../../../src/lib/server/consumers/search/metered-log.ts';
 import { ConsumerReplica } from '../../../../src/lib/server/consumers/table/replica.ts';
-import { MASTER } from '../../../../harness/server/core/master-harness.ts';
-import { journalWith, ManualStore } from '../../../../harness/server/consumers/consumer-harness.ts';
-import { consuming, electedWith, RequestHarness } from '../../../../harness/server/consumers/request-harness.ts';
 
 function remove(harness: RequestHarness): RequestHarness {
   runCommand(harness.node, deleteConsumer('c'), harness.now, harness.onEnd);

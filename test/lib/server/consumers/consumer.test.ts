@@ -3,6 +3,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
+  ConsumerHarness,
+  consumerOf,
+  repeat,
+  seqsOf,
+} from '../../../../harness/server/consumers/consumer-harness.ts';
+import {
   BACKLOG_MAX,
   DEAD_MAX,
   ERROR_LENGTH_MAX,
@@ -19,7 +25,6 @@ import {
   Paused,
   WORK_MAX,
 } from '../../../../src/lib/server/consumers/search/metered-log.ts';
-import { ConsumerHarness, consumerOf, repeat, seqsOf } from '../../../../harness/server/consumers/consumer-harness.ts';
 
 const BY_KEY = { orderBy: 'k:' };
 

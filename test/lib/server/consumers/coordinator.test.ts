@@ -2,11 +2,15 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import {
+  ConsumerHarness,
+  consumerOf,
+  repeat,
+} from '../../../../harness/server/consumers/consumer-harness.ts';
+import { SimColdLog } from '../../../../harness/simulator/world/sim-cold-log.ts';
 import { CONSUMERS_MAX } from '../../../../src/lib/protocol/consumers/limits.ts';
 import { WORK_MAX } from '../../../../src/lib/server/consumers/search/metered-log.ts';
 import { DamagedError } from '../../../../src/lib/server/core/log/cold-log.ts';
-import { SimColdLog } from '../../../../harness/simulator/world/sim-cold-log.ts';
-import { ConsumerHarness, consumerOf, repeat } from '../../../../harness/server/consumers/consumer-harness.ts';
 
 const BY_KEY = { orderBy: 'k:' };
 const DISK_FULL = { kind: 'rejected', problem: 'disk-full' };

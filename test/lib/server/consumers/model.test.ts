@@ -5,6 +5,13 @@
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { CachingColdLog } from '../../../../harness/server/consumers/caching-cold-log.ts';
+import {
+  ConsumerHarness,
+  type Delivery,
+  settingsOf,
+} from '../../../../harness/server/consumers/consumer-harness.ts';
+import { Dice, seeds } from '../../../../harness/server/support.ts';
 import type { ConsumerSettings } from '../../../../src/lib/protocol/consumers/settings.ts';
 import {
   beginKeyPreview,
@@ -19,9 +26,6 @@ import { copyConsumer } from '../../../../src/lib/server/consumers/status/status
 import { DELAYED } from '../../../../src/lib/server/consumers/table/state.ts';
 import { ConsumerTable, type TableHead } from '../../../../src/lib/server/consumers/table/table.ts';
 import { NO_VERSION } from '../../../../src/lib/server/core/side-table.ts';
-import { Dice, seeds } from '../../../../harness/server/support.ts';
-import { CachingColdLog } from '../../../../harness/server/consumers/caching-cold-log.ts';
-import { ConsumerHarness, type Delivery, settingsOf } from '../../../../harness/server/consumers/consumer-harness.ts';
 
 const TAGS = ['', 'x', 'k:a', 'k:a,x', 'x,k:a', 'k:b,x', 'k:b,k:a,x', 'k:c', 'k:c,x'];
 

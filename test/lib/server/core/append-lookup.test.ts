@@ -1,6 +1,12 @@
 /** Lookups ahead of an append: they never change a result, and leave no block for the placement. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { SealingDisk } from '../../../../harness/server/core/log/sealing-disk.ts';
+import { MasterHarness } from '../../../../harness/server/core/master-harness.ts';
+import { filterOf, WRITER } from '../../../../harness/server/core/tags/support.ts';
+import { Dice, seeds } from '../../../../harness/server/support.ts';
+import { countBlocks } from '../../../../harness/simulator/world/block-meter.ts';
+import { range } from '../../../../harness/support/range.ts';
 import { AppendLookup, type LookupRequest } from '../../../../src/lib/server/core/append-lookup.ts';
 import {
   compareWithRun,
@@ -12,12 +18,6 @@ import { packMessages } from '../../../../src/lib/server/core/log/messages.ts';
 import { Replica } from '../../../../src/lib/server/core/log/replica.ts';
 import { Condition } from '../../../../src/lib/server/core/tags/condition.ts';
 import { PASSES_MAX } from '../../../../src/lib/server/core/tags/condition-search.ts';
-import { countBlocks } from '../../../../harness/simulator/world/block-meter.ts';
-import { range } from '../../../../harness/support/range.ts';
-import { Dice, seeds } from '../../../../harness/server/support.ts';
-import { SealingDisk } from '../../../../harness/server/core/log/sealing-disk.ts';
-import { MasterHarness } from '../../../../harness/server/core/master-harness.ts';
-import { filterOf, WRITER } from '../../../../harness/server/core/tags/support.ts';
 
 /** A log in which the key and the tag of an append are its first message. */
 function createLog(texts: readonly string[], segmentEntries = 4, blockEntries = 2) {

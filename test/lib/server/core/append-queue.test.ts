@@ -1,6 +1,7 @@
 /** The order of a connection's appends, and the work of their lookups in each turn. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { range } from '../../../../harness/support/range.ts';
 import type { AppendLookup, LookupRequest } from '../../../../src/lib/server/core/append-lookup.ts';
 import {
   AppendQueue,
@@ -14,7 +15,6 @@ import type { Step } from '../../../../src/lib/server/core/log/block-queue.ts';
 import type { Log } from '../../../../src/lib/server/core/log/log.ts';
 import { packMessages } from '../../../../src/lib/server/core/log/messages.ts';
 import type { Master } from '../../../../src/lib/server/core/master.ts';
-import { range } from '../../../../harness/support/range.ts';
 
 interface Script extends Partial<LookupRequest> {
   /** What the steps of its lookup return before `done`. */

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { ballotOf } from '../../../../harness/server/core/fixtures.ts';
 import {
   type Ballot,
   ballotMatches,
@@ -11,7 +12,6 @@ import {
   newerBallot,
   nextBallot,
 } from '../../../../src/lib/server/core/ballot.ts';
-import { ballotOf } from '../../../../harness/server/core/fixtures.ts';
 
 const ballot = (epoch: number, writer: string): Ballot => ({ epoch, writer });
 

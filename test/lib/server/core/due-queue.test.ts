@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { Dice, seeds } from '../../../../harness/server/support.ts';
+import { range } from '../../../../harness/support/range.ts';
 import type { OpenMessage } from '../../../../src/lib/server/consumers/table/state.ts';
 import { DueQueue } from '../../../../src/lib/server/core/due-queue.ts';
-import { range } from '../../../../harness/support/range.ts';
-import { Dice, seeds } from '../../../../harness/server/support.ts';
 
 it('a due queue returns its messages by due time and then by seq, as a sorted list does', () => {
   for (const seed of seeds(50)) {

@@ -1,9 +1,9 @@
 /** What a node derives from its master's heartbeats: staleness, and which senders it ignores. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { NodeHarness } from '../../../../harness/server/core/node-harness.ts';
 import { FEATURES } from '../../../../src/lib/protocol/cluster/features.ts';
 import type { HeartbeatRequest } from '../../../../src/lib/server/core/rpc.ts';
-import { NodeHarness } from '../../../../harness/server/core/node-harness.ts';
 
 const POLL = { prepare: null, bootId: null, completeFrom: null, committed: 0 };
 const FIRST: HeartbeatRequest = {

@@ -2,13 +2,13 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { settingsOf } from '../../../../harness/server/consumers/consumer-harness.ts';
+import { MasterHarness } from '../../../../harness/server/core/master-harness.ts';
 import { getCoordinator } from '../../../../src/lib/server/consumers/coordinator.ts';
 import { deriveIdempotencyKey } from '../../../../src/lib/server/consumers/delivery/idempotency-keys.ts';
 import { READY } from '../../../../src/lib/server/consumers/table/state.ts';
 import { FULL_LOG_INTERVAL_MS } from '../../../../src/lib/server/core/log-limit.ts';
 import { KEEP_ALL, type RetentionLimits } from '../../../../src/lib/server/core/retention.ts';
-import { settingsOf } from '../../../../harness/server/consumers/consumer-harness.ts';
-import { MasterHarness } from '../../../../harness/server/core/master-harness.ts';
 
 describe('a full log', () => {
   it('has `overflowBytesMax` more for the results of a consumer with holdRetention', () => {

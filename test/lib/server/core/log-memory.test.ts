@@ -1,11 +1,11 @@
 /** A log whose retention keeps more than fits into its memory. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { MasterHarness } from '../../../../harness/server/core/master-harness.ts';
 import { packMessages } from '../../../../src/lib/server/core/log/messages.ts';
 import { Replica } from '../../../../src/lib/server/core/log/replica.ts';
 import { LogLimit } from '../../../../src/lib/server/core/log-limit.ts';
 import { KEEP_ALL, Retention } from '../../../../src/lib/server/core/retention.ts';
-import { MasterHarness } from '../../../../harness/server/core/master-harness.ts';
 
 const MIB = 2 ** 20;
 const HOUR_MS = 3_600_000;

@@ -1,10 +1,10 @@
 /** A node reports that its cluster has a different log. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { bestLog } from '../../../../src/lib/server/core/recovery/best-log.ts';
-import { range } from '../../../../harness/support/range.ts';
 import { MasterHarness } from '../../../../harness/server/core/master-harness.ts';
 import { NodeHarness } from '../../../../harness/server/core/node-harness.ts';
+import { range } from '../../../../harness/support/range.ts';
+import { bestLog } from '../../../../src/lib/server/core/recovery/best-log.ts';
 
 const OTHER = { masterLogId: 'M' };
 

@@ -2,7 +2,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { frameOf } from '../../../../harness/server/core/fixtures.ts';
-import { MasterHarness, ROUND_MS, threeEntries } from '../../../../harness/server/core/master-harness.ts';
+import {
+  MasterHarness,
+  ROUND_MS,
+  threeEntries,
+} from '../../../../harness/server/core/master-harness.ts';
 
 const restarted = { bootId: 'restarted' };
 

@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { messagesOf } from '../../../../harness/server/support.ts';
 import { restoredOf } from '../../../../harness/server/core/fixtures.ts';
 import { ManualDisk } from '../../../../harness/server/core/log/manual-disk.ts';
-import { type HarnessOptions, MasterHarness } from '../../../../harness/server/core/master-harness.ts';
+import {
+  type HarnessOptions,
+  MasterHarness,
+} from '../../../../harness/server/core/master-harness.ts';
+import { messagesOf } from '../../../../harness/server/support.ts';
 
 function onDisk(options: HarnessOptions = {}) {
   const disk = new ManualDisk();

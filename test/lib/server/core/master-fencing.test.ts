@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { messagesOf } from '../../../../harness/server/support.ts';
 import { replyOf, restoredOf } from '../../../../harness/server/core/fixtures.ts';
 import { MasterHarness, NEVER } from '../../../../harness/server/core/master-harness.ts';
+import { messagesOf } from '../../../../harness/server/support.ts';
 
 /** A master of epoch 1 with open streams to s1 and s2. alice waits for seq 1 and bob for seq 2. */
 function withWaiters(harness = new MasterHarness({ heartbeatMs: 1000 }).allUp()): MasterHarness {

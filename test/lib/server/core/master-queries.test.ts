@@ -1,8 +1,8 @@
 /** What the routes and the driver ask a master about its clients and peers. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { packMessages } from '../../../../src/lib/server/core/log/messages.ts';
 import { MasterHarness, NEVER } from '../../../../harness/server/core/master-harness.ts';
+import { packMessages } from '../../../../src/lib/server/core/log/messages.ts';
 
 describe('Master', () => {
   it('frees the waiter of a client that disconnects, and keeps its message', () => {

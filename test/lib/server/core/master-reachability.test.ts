@@ -3,8 +3,8 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { HeartbeatResponse } from '../../../../src/lib/server/core/rpc.ts';
 import { NodeHarness } from '../../../../harness/server/core/node-harness.ts';
+import type { HeartbeatResponse } from '../../../../src/lib/server/core/rpc.ts';
 
 const A = { id: 'a', bootId: 'a/1', url: 'http://a' };
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { messagesOf } from '../../../../harness/server/support.ts';
 import { epochsOf, frameOf, replyOf } from '../../../../harness/server/core/fixtures.ts';
 import { MasterHarness, NEVER } from '../../../../harness/server/core/master-harness.ts';
+import { messagesOf } from '../../../../harness/server/support.ts';
 
 /**
  * The reply to a poll or to prepare 2W from a node of log L whose entries were written under 1A.

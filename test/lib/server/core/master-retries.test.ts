@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type HarnessOptions, MasterHarness, ROUND_MS } from '../../../../harness/server/core/master-harness.ts';
+import {
+  type HarnessOptions,
+  MasterHarness,
+  ROUND_MS,
+} from '../../../../harness/server/core/master-harness.ts';
 
 const IDLE = { failures: 0, nextAttemptInMs: null, lastError: null };
 

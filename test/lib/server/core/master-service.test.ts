@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { MasterHarness } from '../../../../harness/server/core/master-harness.ts';
 import { Replica } from '../../../../src/lib/server/core/log/replica.ts';
 import { createIdleService } from '../../../../src/lib/server/core/master-service.ts';
-import { MasterHarness } from '../../../../harness/server/core/master-harness.ts';
 
 it('a master without a service replicates and drains', () => {
   const harness = new MasterHarness({ names: ['s1'], createService: createIdleService }).allUp();

@@ -1,13 +1,17 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import {
+  type HarnessOptions,
+  MasterHarness,
+  NEVER,
+} from '../../../../harness/server/core/master-harness.ts';
+import { messagesOf } from '../../../../harness/server/support.ts';
 import type { SecondaryHealth } from '../../../../src/lib/protocol/cluster/secondary-health.ts';
 import { FLUSH_ON_STOP_MS_MAX } from '../../../../src/lib/server/core/drain.ts';
 import { FRAME_MESSAGE_BYTES_MAX } from '../../../../src/lib/server/core/replication/frame-end.ts';
 import { LINGER } from '../../../../src/lib/server/core/replication/linger.ts';
 import { STREAM_IDLE_MS } from '../../../../src/lib/server/core/replication/outgoing-stream.ts';
 import { PAUSE_MS } from '../../../../src/lib/server/core/replication/pause-detector.ts';
-import { messagesOf } from '../../../../harness/server/support.ts';
-import { type HarnessOptions, MasterHarness, NEVER } from '../../../../harness/server/core/master-harness.ts';
 
 /** A master whose only secondary is s1. */
 const single = (options: HarnessOptions = {}) =>

@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { getCoordinator } from '../../../../src/lib/server/consumers/coordinator.ts';
-import type { NodeConfig } from '../../../../src/lib/server/core/node-ports.ts';
 import { settingsOf } from '../../../../harness/server/consumers/consumer-harness.ts';
 import { MASTER, MasterHarness } from '../../../../harness/server/core/master-harness.ts';
 import { NodeHarness } from '../../../../harness/server/core/node-harness.ts';
+import { getCoordinator } from '../../../../src/lib/server/consumers/coordinator.ts';
+import type { NodeConfig } from '../../../../src/lib/server/core/node-ports.ts';
 
 /** The elected master `b`; a and c have its member list. */
 function settled(texts: readonly string[] = [], config: Partial<NodeConfig> = {}): NodeHarness {

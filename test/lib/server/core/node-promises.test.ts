@@ -1,8 +1,8 @@
 /** The state of a member that has promised a candidate's ballot, and when it campaigns itself. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { HeartbeatRequest } from '../../../../src/lib/server/core/rpc.ts';
 import { NodeHarness } from '../../../../harness/server/core/node-harness.ts';
+import type { HeartbeatRequest } from '../../../../src/lib/server/core/rpc.ts';
 
 const member = (options = {}) => new NodeHarness({ isComplete: false, ...options });
 

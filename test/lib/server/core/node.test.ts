@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { epochsOf, frameOf, replyOf, requestOf } from '../../../../harness/server/core/fixtures.ts';
+import { MASTER } from '../../../../harness/server/core/master-harness.ts';
+import { MEMBERS, NodeHarness } from '../../../../harness/server/core/node-harness.ts';
 import { packMessages } from '../../../../src/lib/server/core/log/messages.ts';
 import { CLUSTER_STATUSES } from '../../../../src/lib/server/core/master-ports.ts';
 import { type MemberList, RAN_ALONE_ADVICE } from '../../../../src/lib/server/core/member-list.ts';
 import type { NodeConfig } from '../../../../src/lib/server/core/node-ports.ts';
 import { ROLES } from '../../../../src/lib/server/core/node-ports.ts';
-import { epochsOf, frameOf, replyOf, requestOf } from '../../../../harness/server/core/fixtures.ts';
-import { MASTER } from '../../../../harness/server/core/master-harness.ts';
-import { MEMBERS, NodeHarness } from '../../../../harness/server/core/node-harness.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 

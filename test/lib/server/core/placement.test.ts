@@ -1,6 +1,13 @@
 /** The result of each append of a request, at a master with two secondaries. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { SealingDisk } from '../../../../harness/server/core/log/sealing-disk.ts';
+import {
+  type HarnessOptions,
+  MasterHarness,
+  NEVER,
+} from '../../../../harness/server/core/master-harness.ts';
+import { filterOf } from '../../../../harness/server/core/tags/support.ts';
 import type { WriteConcern } from '../../../../src/lib/protocol/appends/write-concern-value.ts';
 import { AppendLookup } from '../../../../src/lib/server/core/append-lookup.ts';
 import type { ConfirmEnd } from '../../../../src/lib/server/core/concerns/read-index.ts';
@@ -15,9 +22,6 @@ import {
 } from '../../../../src/lib/server/core/placement.ts';
 import type { Rejection } from '../../../../src/lib/server/core/rejection.ts';
 import { Condition } from '../../../../src/lib/server/core/tags/condition.ts';
-import { SealingDisk } from '../../../../harness/server/core/log/sealing-disk.ts';
-import { type HarnessOptions, MasterHarness, NEVER } from '../../../../harness/server/core/master-harness.ts';
-import { filterOf } from '../../../../harness/server/core/tags/support.ts';
 
 const NO_MASTER: Rejection = { kind: 'rejected', problem: 'no-master', reason: null };
 const unless = (tag: string) => new Condition(filterOf(tag), null);

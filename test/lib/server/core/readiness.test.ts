@@ -5,12 +5,17 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import {
+  type FrameOptions,
+  frameOf,
+  requestOf,
+  restoredOf,
+} from '../../../../harness/server/core/fixtures.ts';
+import { ManualDisk } from '../../../../harness/server/core/log/manual-disk.ts';
+import { NodeHarness } from '../../../../harness/server/core/node-harness.ts';
 import { ConsumerReplica } from '../../../../src/lib/server/consumers/table/replica.ts';
 import type { Restored } from '../../../../src/lib/server/core/log/replica.ts';
 import type { Node } from '../../../../src/lib/server/core/node.ts';
-import { type FrameOptions, frameOf, requestOf, restoredOf } from '../../../../harness/server/core/fixtures.ts';
-import { ManualDisk } from '../../../../harness/server/core/log/manual-disk.ts';
-import { NodeHarness } from '../../../../harness/server/core/node-harness.ts';
 
 const ignore = () => {};
 const NO_CONTACT = 'no contact with a master since this node started';

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { ManualDisk } from '../../../../harness/server/core/log/manual-disk.ts';
+import { messagesOf } from '../../../../harness/server/support.ts';
 import { packMessages } from '../../../../src/lib/server/core/log/messages.ts';
 import { Replica } from '../../../../src/lib/server/core/log/replica.ts';
 import {
@@ -9,8 +11,6 @@ import {
   STUCK_MS,
   TRIM_INTERVAL_MS,
 } from '../../../../src/lib/server/core/retention.ts';
-import { messagesOf } from '../../../../harness/server/support.ts';
-import { ManualDisk } from '../../../../harness/server/core/log/manual-disk.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 const BALLOT = { epoch: 1, writer: 'A' };

@@ -1,6 +1,15 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
+  type FrameOptions,
+  frameOf,
+  replyOf,
+  requestOf,
+} from '../../../../harness/server/core/fixtures.ts';
+import { ManualDisk } from '../../../../harness/server/core/log/manual-disk.ts';
+import { Transcript } from '../../../../harness/server/core/transcript.ts';
+import { Dice, messagesOf, seeds } from '../../../../harness/server/support.ts';
+import {
   DELAYED_BYTES_MAX,
   type FaultRolls,
   type Faults,
@@ -13,10 +22,6 @@ import {
 import { Replica, type Restored } from '../../../../src/lib/server/core/log/replica.ts';
 import type { LogEvent } from '../../../../src/lib/server/core/rejection.ts';
 import { type FrameResponse, Secondary } from '../../../../src/lib/server/core/secondary.ts';
-import { Dice, messagesOf, seeds } from '../../../../harness/server/support.ts';
-import { type FrameOptions, frameOf, replyOf, requestOf } from '../../../../harness/server/core/fixtures.ts';
-import { ManualDisk } from '../../../../harness/server/core/log/manual-disk.ts';
-import { Transcript } from '../../../../harness/server/core/transcript.ts';
 
 /** The longest that the reorder fault delays a frame while waiting for the next one. */
 const OVERTAKEN_MS_MAX = 8000;

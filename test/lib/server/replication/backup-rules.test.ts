@@ -1,6 +1,13 @@
 /** Which node may continue a backup, how a backup begins, and which consumer table it gets. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { tableOf } from '../../../../harness/server/consumers/consumer-harness.ts';
+import {
+  ballotOf,
+  epochsOf,
+  frameOf,
+  restoredOf,
+} from '../../../../harness/server/core/fixtures.ts';
 import { DEAD, IN_FLIGHT, READY } from '../../../../src/lib/server/consumers/table/state.ts';
 import { MEMORY } from '../../../../src/lib/server/core/log/journal.ts';
 import { Replica } from '../../../../src/lib/server/core/log/replica.ts';
@@ -14,8 +21,6 @@ import {
   listBaseEpochs,
   restoreTable,
 } from '../../../../src/lib/server/replication/backup-rules.ts';
-import { tableOf } from '../../../../harness/server/consumers/consumer-harness.ts';
-import { ballotOf, epochsOf, frameOf, restoredOf } from '../../../../harness/server/core/fixtures.ts';
 
 function buildSource(entries: string, committed: number, start = 1): BackupSource {
   const { log } = restoredOf(entries, '9Z');

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
-import type { Frame } from '../../../../src/lib/server/core/rpc.ts';
-import { fetchLog } from '../../../../src/lib/server/replication/fetch-client.ts';
+import { serve } from '../../../../harness/server/replication/serve.ts';
 import { freePort } from '../../../../harness/support/nodes/port.ts';
 import { NEVER_MS } from '../../../../harness/support/time.ts';
 import { waitFor } from '../../../../harness/support/wait.ts';
-import { serve } from '../../../../harness/server/replication/serve.ts';
+import type { Frame } from '../../../../src/lib/server/core/rpc.ts';
+import { fetchLog } from '../../../../src/lib/server/replication/fetch-client.ts';
 
 /** The idle timeout that `mockIdleTimer` takes over. No other timer has this delay. */
 const IDLE_MS = 54_321;

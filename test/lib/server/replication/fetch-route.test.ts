@@ -1,16 +1,19 @@
 /** `GET /replicate`, which exports a secondary's log, and long reads that the log changes under. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { ManualDisk } from '../../../../harness/server/core/log/manual-disk.ts';
+import {
+  type ServedSecondary,
+  serveSecondary,
+} from '../../../../harness/server/replication/secondary-server.ts';
+import { preparing } from '../../../../harness/server/support.ts';
+import { request } from '../../../../harness/support/http/client.ts';
+import { openRaw } from '../../../../harness/support/http/raw.ts';
 import {
   FRAME_MESSAGE_BYTES_MAX,
   FRAME_MESSAGES_MAX,
 } from '../../../../src/lib/server/core/replication/frame-end.ts';
 import { FRAME_EPOCHS_MAX } from '../../../../src/lib/server/core/replication/outgoing-stream.ts';
-import { request } from '../../../../harness/support/http/client.ts';
-import { openRaw } from '../../../../harness/support/http/raw.ts';
-import { preparing } from '../../../../harness/server/support.ts';
-import { ManualDisk } from '../../../../harness/server/core/log/manual-disk.ts';
-import { type ServedSecondary, serveSecondary } from '../../../../harness/server/replication/secondary-server.ts';
 
 interface ExportedFrame {
   readonly from: number;

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { createServer, type RequestListener } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
+import { listen } from '../../../../harness/server/http/listen.ts';
+import { DEADLINE_MS } from '../../../../harness/support/wait.ts';
 import { fetchLog } from '../../../../src/lib/server/replication/fetch-client.ts';
 import { Partition, PartitionError } from '../../../../src/lib/server/replication/partition.ts';
 import { requestPeer } from '../../../../src/lib/server/replication/peer-rpc.ts';
-import { DEADLINE_MS } from '../../../../harness/support/wait.ts';
-import { listen } from '../../../../harness/server/http/listen.ts';
 
 async function serve(t: TestContext, listener: RequestListener): Promise<string> {
   return `http://127.0.0.1:${await listen(t, createServer(listener))}`;

@@ -3,6 +3,8 @@ import dns from 'node:dns';
 import http from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
+import { listen } from '../../../../harness/server/http/listen.ts';
+import { DEADLINE_MS, waitFor } from '../../../../harness/support/wait.ts';
 import type { StreamFailure } from '../../../../src/lib/server/core/replication/cluster.ts';
 import { isBrowser } from '../../../../src/lib/server/http/inbound/csrf.ts';
 import { fetchLog } from '../../../../src/lib/server/replication/fetch-client.ts';
@@ -14,8 +16,6 @@ import {
   PEER_DNS_CACHE,
 } from '../../../../src/lib/server/replication/peer-fetch.ts';
 import { ReplicationStream } from '../../../../src/lib/server/replication/stream-client.ts';
-import { DEADLINE_MS, waitFor } from '../../../../harness/support/wait.ts';
-import { listen } from '../../../../harness/server/http/listen.ts';
 
 const HEARTBEAT = { nodeId: 'n', bootId: 'b', logId: null, epoch: 0, length: 0 };
 

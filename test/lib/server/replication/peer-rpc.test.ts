@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import type { RequestListener } from 'node:http';
 import { describe, it } from 'node:test';
+import { serve } from '../../../../harness/server/replication/serve.ts';
+import { freePort } from '../../../../harness/support/nodes/port.ts';
+import { DEADLINE_MS } from '../../../../harness/support/wait.ts';
 import { sendHeartbeat } from '../../../../src/lib/server/replication/heartbeat-client.ts';
 import { callPeer, readProblem } from '../../../../src/lib/server/replication/peer-rpc.ts';
 import { ReplicationStream } from '../../../../src/lib/server/replication/stream-client.ts';
 import { isDown } from '../../../../src/lib/server/replication/unreachable.ts';
-import { freePort } from '../../../../harness/support/nodes/port.ts';
-import { DEADLINE_MS } from '../../../../harness/support/wait.ts';
-import { serve } from '../../../../harness/server/replication/serve.ts';
 
 const POLL = { prepare: null, bootId: null, completeFrom: null, committed: 0 };
 

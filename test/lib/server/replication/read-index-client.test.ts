@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import type http from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
-import { fetchReadIndex } from '../../../../src/lib/server/replication/read-index-client.ts';
+import { serve } from '../../../../harness/server/replication/serve.ts';
 import { freePort } from '../../../../harness/support/nodes/port.ts';
 import { DEADLINE_MS } from '../../../../harness/support/wait.ts';
-import { serve } from '../../../../harness/server/replication/serve.ts';
+import { fetchReadIndex } from '../../../../src/lib/server/replication/read-index-client.ts';
 
 /** A fake master that responds with `respond`, and records its requests. */
 async function master(t: TestContext, respond: (res: http.ServerResponse) => void) {

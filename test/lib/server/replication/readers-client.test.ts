@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { serve } from '../../../../harness/server/replication/serve.ts';
+import { freePort } from '../../../../harness/support/nodes/port.ts';
 import { Partition } from '../../../../src/lib/server/replication/partition.ts';
 import { fetchReaders } from '../../../../src/lib/server/replication/readers-client.ts';
-import { freePort } from '../../../../harness/support/nodes/port.ts';
-import { serve } from '../../../../harness/server/replication/serve.ts';
 
 const PARTITION = new Partition(() => {});
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { Dice, seeds } from '../../../../harness/server/support.ts';
 import { FRAME_CHUNK_BYTES } from '../../../../src/lib/server/replication/limits.ts';
 import { FrameBody } from '../../../../src/lib/server/replication/stream-body.ts';
-import { Dice, seeds } from '../../../../harness/server/support.ts';
 
 /** Creates a body, and counts its `onTaken` calls. */
 function open() {

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { describe, it } from 'node:test';
-import type { StreamFailure } from '../../../../src/lib/server/core/replication/cluster.ts';
-import { ReplicationStream } from '../../../../src/lib/server/replication/stream-client.ts';
 import { FakeSecondary } from '../../../../harness/support/http/fake-secondary.ts';
 import { waitFor } from '../../../../harness/support/wait.ts';
+import type { StreamFailure } from '../../../../src/lib/server/core/replication/cluster.ts';
+import { ReplicationStream } from '../../../../src/lib/server/replication/stream-client.ts';
 
 const LINE = [Buffer.from('{"logId":"L","epoch":1,"from":1,"messages":["a"]}\n')];
 

@@ -1,12 +1,17 @@
 /** `GET /replicate/consumers`, and its client. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { fetchTable } from '../../../../src/lib/server/replication/table-route.ts';
-import { assertStatus, frameOf, replicate, request } from '../../../../harness/support/http/client.ts';
-import { startSecondary } from '../../../../harness/support/nodes/local.ts';
-import { DEADLINE_MS } from '../../../../harness/support/wait.ts';
 import { TABLE } from '../../../../harness/server/consumers/consumer-table.ts';
 import { serve } from '../../../../harness/server/replication/serve.ts';
+import {
+  assertStatus,
+  frameOf,
+  replicate,
+  request,
+} from '../../../../harness/support/http/client.ts';
+import { startSecondary } from '../../../../harness/support/nodes/local.ts';
+import { DEADLINE_MS } from '../../../../harness/support/wait.ts';
+import { fetchTable } from '../../../../src/lib/server/replication/table-route.ts';
 
 const CLUSTER_TOKEN = 'open'.repeat(4);
 

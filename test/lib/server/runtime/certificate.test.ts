@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
+import { Authority } from '../../../../harness/support/http/certificates.ts';
 import type { Certificate } from '../../../../src/lib/server/http/inbound/server.ts';
 import {
   readCertificateFiles,
@@ -11,7 +12,6 @@ import {
 } from '../../../../src/lib/server/runtime/certificate.ts';
 import { EnvParser } from '../../../../src/lib/server/runtime/config/env-parser.ts';
 import { Logger } from '../../../../src/lib/server/runtime/logging/logger.ts';
-import { Authority } from '../../../../harness/support/http/certificates.ts';
 
 function read(environment: Record<string, string>) {
   const parser = new EnvParser(environment);

@@ -5,8 +5,6 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { machineRun, type StorageOptions } from '../../../../src/lib/server/storage/storage.ts';
-import { newDirectory } from '../../../../harness/support/directory.ts';
 import {
   append,
   diskWith,
@@ -17,6 +15,8 @@ import {
   readLines,
   using,
 } from '../../../../harness/server/storage/support.ts';
+import { newDirectory } from '../../../../harness/support/directory.ts';
+import { machineRun, type StorageOptions } from '../../../../src/lib/server/storage/storage.ts';
 
 /** Parses storage options written as `<FSYNC> in <OS boot id>`. */
 function optionsOf(start: string): Partial<StorageOptions> {

@@ -5,14 +5,22 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { crc32 } from 'node:zlib';
+import { TABLE } from '../../../../harness/server/consumers/consumer-table.ts';
+import {
+  append,
+  diskWith,
+  FIRST,
+  failure,
+  filesIn,
+  openError,
+  using,
+} from '../../../../harness/server/storage/support.ts';
+import { newDirectory } from '../../../../harness/support/directory.ts';
+import { waitFor } from '../../../../harness/support/wait.ts';
 import type { ConsumerReplica } from '../../../../src/lib/server/consumers/table/replica.ts';
 import { ConsumerFile } from '../../../../src/lib/server/storage/consumer-file.ts';
 import { Directory } from '../../../../src/lib/server/storage/directory.ts';
 import { type Disk, EXIT_DAMAGED } from '../../../../src/lib/server/storage/disk.ts';
-import { newDirectory } from '../../../../harness/support/directory.ts';
-import { waitFor } from '../../../../harness/support/wait.ts';
-import { TABLE } from '../../../../harness/server/consumers/consumer-table.ts';
-import { append, diskWith, FIRST, failure, filesIn, openError, using } from '../../../../harness/server/storage/support.ts';
 
 const NAME = 'consumers.json';
 const version = (count: number) => ({ ...TABLE, count });

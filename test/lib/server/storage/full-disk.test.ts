@@ -2,11 +2,20 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { describe, it } from 'node:test';
 import { callbackify } from 'node:util';
-import { packMessages } from '../../../../src/lib/server/core/log/messages.ts';
+import {
+  append,
+  diskWith,
+  FIRST,
+  failing,
+  failure,
+  logFiles,
+  SECOND,
+  using,
+} from '../../../../harness/server/storage/support.ts';
+import { messagesOf } from '../../../../harness/server/support.ts';
 import { newDirectory } from '../../../../harness/support/directory.ts';
 import { waitFor } from '../../../../harness/support/wait.ts';
-import { messagesOf } from '../../../../harness/server/support.ts';
-import { append, diskWith, FIRST, failing, failure, logFiles, SECOND, using } from '../../../../harness/server/storage/support.ts';
+import { packMessages } from '../../../../src/lib/server/core/log/messages.ts';
 
 describe('a full disk', () => {
   it('still accepts trims, promises and epochs, and accepts entries again once there is space', async (t) => {

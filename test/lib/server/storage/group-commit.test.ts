@@ -1,9 +1,15 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
-import { UNTRIMMED_BASE } from '../../../../src/lib/server/core/log/log.ts';
+import {
+  append,
+  diskWith,
+  failure,
+  open,
+  SECOND,
+} from '../../../../harness/server/storage/support.ts';
 import { newDirectory } from '../../../../harness/support/directory.ts';
-import { append, diskWith, failure, open, SECOND } from '../../../../harness/server/storage/support.ts';
+import { UNTRIMMED_BASE } from '../../../../src/lib/server/core/log/log.ts';
 
 /** Opens a log whose asynchronous syncs finish only when the test calls `slow.end`. */
 async function openSlow(t: TestContext) {

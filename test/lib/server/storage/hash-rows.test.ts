@@ -1,6 +1,7 @@
 /** Sorting, merging and searching the rows of lookup tables. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { Dice, seeds } from '../../../../harness/server/support.ts';
 import {
   listBlocks,
   mergeRows,
@@ -8,7 +9,6 @@ import {
   sortRows,
 } from '../../../../src/lib/server/storage/sealed/hash-rows.ts';
 import { PageFilters } from '../../../../src/lib/server/storage/sealed/page-filters.ts';
-import { Dice, seeds } from '../../../../harness/server/support.ts';
 
 type Row = readonly [hash: number, shard: number, block: number];
 

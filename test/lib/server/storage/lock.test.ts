@@ -6,15 +6,17 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import type { StorageError } from '../../../../src/lib/server/storage/disk.ts';
-import { lockDirectory } from '../../../../src/lib/server/storage/lock.ts';
+import { append, open, openError, using } from '../../../../harness/server/storage/support.ts';
+import { messagesOf } from '../../../../harness/server/support.ts';
 import { newDirectory } from '../../../../harness/support/directory.ts';
 import { commandOf } from '../../../../harness/support/runtime.ts';
 import { DEADLINE_MS, waitFor } from '../../../../harness/support/wait.ts';
-import { messagesOf } from '../../../../harness/server/support.ts';
-import { append, open, openError, using } from '../../../../harness/server/storage/support.ts';
+import type { StorageError } from '../../../../src/lib/server/storage/disk.ts';
+import { lockDirectory } from '../../../../src/lib/server/storage/lock.ts';
 
-const HOLDER = fileURLToPath(new URL('../../../../harness/server/storage/holder.ts', import.meta.url));
+const HOLDER = fileURLToPath(
+  new URL('../../../../harness/server/storage/holder.ts', import.meta.url),
+);
 
 /**
  * Spawns a process that tries to lock the directory. Returns the process and its first line of

@@ -3,10 +3,17 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
+import {
+  append,
+  diskWith,
+  failing,
+  open,
+  openError,
+  using,
+} from '../../../../harness/server/storage/support.ts';
+import { newDirectory } from '../../../../harness/support/directory.ts';
 import type { Replica } from '../../../../src/lib/server/core/log/replica.ts';
 import { type MemberList, RAN_ALONE_ADVICE } from '../../../../src/lib/server/core/member-list.ts';
-import { newDirectory } from '../../../../harness/support/directory.ts';
-import { append, diskWith, failing, open, openError, using } from '../../../../harness/server/storage/support.ts';
 
 const LIST = 'a=http://a:1,b=http://b:1,c=http://c:1';
 const OTHER = 'a=http://a:1,b=http://b:1';

@@ -2,10 +2,18 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import type { StorageOptions } from '../../../../src/lib/server/storage/storage.ts';
+import {
+  append,
+  diskWith,
+  failure,
+  logPath,
+  type Opened,
+  SECOND,
+  watched,
+} from '../../../../harness/server/storage/support.ts';
 import { newDirectory } from '../../../../harness/support/directory.ts';
 import { waitFor } from '../../../../harness/support/wait.ts';
-import { append, diskWith, failure, logPath, type Opened, SECOND, watched } from '../../../../harness/server/storage/support.ts';
+import type { StorageOptions } from '../../../../src/lib/server/storage/storage.ts';
 
 /** Opens a log with one durable entry, and records the failures reported from then on. */
 async function openWithEntry(t: TestContext, options: Partial<StorageOptions>) {

@@ -2,10 +2,6 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
-import { DamagedError } from '../../../../src/lib/server/core/log/cold-log.ts';
-import type { Log } from '../../../../src/lib/server/core/log/log.ts';
-import { Condition } from '../../../../src/lib/server/core/tags/condition.ts';
-import { newDirectory } from '../../../../harness/support/directory.ts';
 import { filterOf, searchAll, tagged } from '../../../../harness/server/core/tags/support.ts';
 import {
   fetchFrom,
@@ -17,6 +13,10 @@ import {
   seqsOf,
 } from '../../../../harness/server/storage/sealed-support.ts';
 import { FIRST, logFiles, using } from '../../../../harness/server/storage/support.ts';
+import { newDirectory } from '../../../../harness/support/directory.ts';
+import { DamagedError } from '../../../../src/lib/server/core/log/cold-log.ts';
+import type { Log } from '../../../../src/lib/server/core/log/log.ts';
+import { Condition } from '../../../../src/lib/server/core/tags/condition.ts';
 
 const OPTIONS = { segmentBytes: 8000, blockBytes: 1000, disk: quickDisk() };
 const SEQS = seqsOf(1, 300);

@@ -3,16 +3,6 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { basename, join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { DamagedError } from '../../../../src/lib/server/core/log/cold-log.ts';
-import { packMessages } from '../../../../src/lib/server/core/log/messages.ts';
-import { OPEN_TIME_INTERVAL_MS, Replica } from '../../../../src/lib/server/core/log/replica.ts';
-import type { LogEvent } from '../../../../src/lib/server/core/rejection.ts';
-import { EXIT_DAMAGED } from '../../../../src/lib/server/storage/disk.ts';
-import { LruCache } from '../../../../src/lib/server/storage/sealed/lru-cache.ts';
-import type { FetchEntries } from '../../../../src/lib/server/storage/sealed/repair.ts';
-import type { StorageOptions } from '../../../../src/lib/server/storage/storage.ts';
-import { newDirectory } from '../../../../harness/support/directory.ts';
-import { messagesOf } from '../../../../harness/server/support.ts';
 import {
   fetchFrom,
   flipBit,
@@ -34,6 +24,16 @@ import {
   using,
   withChecksum,
 } from '../../../../harness/server/storage/support.ts';
+import { messagesOf } from '../../../../harness/server/support.ts';
+import { newDirectory } from '../../../../harness/support/directory.ts';
+import { DamagedError } from '../../../../src/lib/server/core/log/cold-log.ts';
+import { packMessages } from '../../../../src/lib/server/core/log/messages.ts';
+import { OPEN_TIME_INTERVAL_MS, Replica } from '../../../../src/lib/server/core/log/replica.ts';
+import type { LogEvent } from '../../../../src/lib/server/core/rejection.ts';
+import { EXIT_DAMAGED } from '../../../../src/lib/server/storage/disk.ts';
+import { LruCache } from '../../../../src/lib/server/storage/sealed/lru-cache.ts';
+import type { FetchEntries } from '../../../../src/lib/server/storage/sealed/repair.ts';
+import type { StorageOptions } from '../../../../src/lib/server/storage/storage.ts';
 
 const SIZES = { segmentBytes: 6000, blockBytes: 1000 };
 const LENGTH = 200;

@@ -2,14 +2,6 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { NO_BALLOT } from '../../../../src/lib/server/core/ballot.ts';
-import { Log, UNTRIMMED_BASE } from '../../../../src/lib/server/core/log/log.ts';
-import { packMessages } from '../../../../src/lib/server/core/log/messages.ts';
-import {
-  OPEN_TIME_INTERVAL_MS,
-  type Replica,
-} from '../../../../src/lib/server/core/log/replica.ts';
-import { newDirectory } from '../../../../harness/support/directory.ts';
 import {
   append,
   diskWith,
@@ -25,6 +17,14 @@ import {
   SECOND,
   using,
 } from '../../../../harness/server/storage/support.ts';
+import { newDirectory } from '../../../../harness/support/directory.ts';
+import { NO_BALLOT } from '../../../../src/lib/server/core/ballot.ts';
+import { Log, UNTRIMMED_BASE } from '../../../../src/lib/server/core/log/log.ts';
+import { packMessages } from '../../../../src/lib/server/core/log/messages.ts';
+import {
+  OPEN_TIME_INTERVAL_MS,
+  type Replica,
+} from '../../../../src/lib/server/core/log/replica.ts';
 
 const ALWAYS = { fsync: 'always' } as const;
 

@@ -1,10 +1,6 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { describe, it } from 'node:test';
-import { packMessages } from '../../../../src/lib/server/core/log/messages.ts';
-import type { Disk } from '../../../../src/lib/server/storage/disk.ts';
-import { newDirectory } from '../../../../harness/support/directory.ts';
-import { waitFor } from '../../../../harness/support/wait.ts';
 import {
   append,
   diskWith,
@@ -17,6 +13,10 @@ import {
   SECOND,
   using,
 } from '../../../../harness/server/storage/support.ts';
+import { newDirectory } from '../../../../harness/support/directory.ts';
+import { waitFor } from '../../../../harness/support/wait.ts';
+import { packMessages } from '../../../../src/lib/server/core/log/messages.ts';
+import type { Disk } from '../../../../src/lib/server/storage/disk.ts';
 
 /** Each entry fills a segment file, so the next append starts a new file. */
 const segmentBytes = 1000;

@@ -5,23 +5,16 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
-import type { Replica } from '../../../../src/lib/server/core/log/replica.ts';
-import { Directory } from '../../../../src/lib/server/storage/directory.ts';
-import { openLog } from '../../../../src/lib/server/storage/startup/open-log.ts';
-import { openLocked } from '../../../../src/lib/server/storage/storage.ts';
-import {
-  type Verified,
-  verifyDirectory,
-  verifyFiles,
-} from '../../../../src/lib/server/storage/verify/verify.ts';
-import { isInDepth } from '../../../../harness/support/depth.ts';
-import { newDirectory } from '../../../../harness/support/directory.ts';
 import { TABLE } from '../../../../harness/server/consumers/consumer-table.ts';
-import { Dice } from '../../../../harness/server/support.ts';
 import { tagged } from '../../../../harness/server/core/tags/support.ts';
 import { CrashDisk } from '../../../../harness/server/storage/crash-disk.ts';
 import { type Fsync, PHASES, TestNode } from '../../../../harness/server/storage/io-workload.ts';
-import { flipBit, quickDisk, seedHashKeys, seqsOf } from '../../../../harness/server/storage/sealed-support.ts';
+import {
+  flipBit,
+  quickDisk,
+  seedHashKeys,
+  seqsOf,
+} from '../../../../harness/server/storage/sealed-support.ts';
 import {
   append,
   diskWith,
@@ -33,6 +26,18 @@ import {
   using,
   withChecksum,
 } from '../../../../harness/server/storage/support.ts';
+import { Dice } from '../../../../harness/server/support.ts';
+import { isInDepth } from '../../../../harness/support/depth.ts';
+import { newDirectory } from '../../../../harness/support/directory.ts';
+import type { Replica } from '../../../../src/lib/server/core/log/replica.ts';
+import { Directory } from '../../../../src/lib/server/storage/directory.ts';
+import { openLog } from '../../../../src/lib/server/storage/startup/open-log.ts';
+import { openLocked } from '../../../../src/lib/server/storage/storage.ts';
+import {
+  type Verified,
+  verifyDirectory,
+  verifyFiles,
+} from '../../../../src/lib/server/storage/verify/verify.ts';
 
 const SMALL = { segmentBytes: 2000, blockBytes: 500, machineRun: 'boot' } as const;
 const CRASHES = isInDepth ? 2000 : 100;

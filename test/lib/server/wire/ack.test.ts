@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parseAck } from '../../../../src/lib/server/wire/ack.ts';
 import { bytes, each, formatValue } from '../../../../harness/server/wire/rejection-tables.ts';
+import { parseAck } from '../../../../src/lib/server/wire/ack.ts';
 
 describe('parseAck', () => {
   const ack = { bootId: 'B', logId: 'L', epoch: 1, length: 6 };

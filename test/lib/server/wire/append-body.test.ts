@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { each, itRejects } from '../../../../harness/server/wire/rejection-tables.ts';
 import { BATCH_MESSAGES_MAX } from '../../../../src/lib/protocol/limits.ts';
 import { parseAppend, parseW, parseWText } from '../../../../src/lib/server/wire/append-body.ts';
-import { each, itRejects } from '../../../../harness/server/wire/rejection-tables.ts';
 
 describe('parseAppend', () => {
   const parse = (body: unknown) => parseAppend(body, 10);

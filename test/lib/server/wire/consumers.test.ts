@@ -2,6 +2,15 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { BASE_SETTINGS } from '../../../../harness/server/consumers/consumer-harness.ts';
+import { CHANGE, TABLE } from '../../../../harness/server/consumers/consumer-table.ts';
+import {
+  bytes,
+  each,
+  formatValue,
+  itRejects,
+  json,
+} from '../../../../harness/server/wire/rejection-tables.ts';
 import { DEFAULT_SETTINGS } from '../../../../src/lib/protocol/consumers/settings.ts';
 import { parseAck } from '../../../../src/lib/server/wire/ack.ts';
 import { parseRetry } from '../../../../src/lib/server/wire/consumer-operations.ts';
@@ -18,9 +27,6 @@ import {
 } from '../../../../src/lib/server/wire/consumer-table.ts';
 import { requireObject } from '../../../../src/lib/server/wire/fields.ts';
 import { parseFrame } from '../../../../src/lib/server/wire/frame.ts';
-import { CHANGE, TABLE } from '../../../../harness/server/consumers/consumer-table.ts';
-import { BASE_SETTINGS } from '../../../../harness/server/consumers/consumer-harness.ts';
-import { bytes, each, formatValue, itRejects, json } from '../../../../harness/server/wire/rejection-tables.ts';
 
 const ID = 'Zk3-Q1x8TtLm0.17.2';
 

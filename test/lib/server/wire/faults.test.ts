@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { FAULT_DELAY_MS_MAX, parseFaults } from '../../../../src/lib/server/wire/faults.ts';
 import { each, formatValue, itRejects } from '../../../../harness/server/wire/rejection-tables.ts';
+import { FAULT_DELAY_MS_MAX, parseFaults } from '../../../../src/lib/server/wire/faults.ts';
 
 describe('parseFaults', () => {
   const good = each({ delayMs: [0, FAULT_DELAY_MS_MAX], reorder: [true, false] });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parseJson, requireObject, toUtf8 } from '../../../../src/lib/server/wire/fields.ts';
 import { bytes, itRejects } from '../../../../harness/server/wire/rejection-tables.ts';
+import { parseJson, requireObject, toUtf8 } from '../../../../src/lib/server/wire/fields.ts';
 
 describe('parseJson', () => {
   const parse = (text: string) => parseJson(bytes(text));

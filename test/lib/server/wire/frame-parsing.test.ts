@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parseFrame } from '../../../../src/lib/server/wire/frame.ts';
 import { each, itRejects, json } from '../../../../harness/server/wire/rejection-tables.ts';
+import { parseFrame } from '../../../../src/lib/server/wire/frame.ts';
 
 const USUAL = { logId: 'L', epoch: 9, from: 5, messages: ['é', 'b'] };
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { Dice, seeds, textOf } from '../../../../harness/server/support.ts';
 import { FRAME_JOINED_BYTES_MAX } from '../../../../src/lib/protocol/limits.ts';
 import { keyGenerator } from '../../../../src/lib/sdk/client/append/idempotency-key.ts';
 import { KeyIndex } from '../../../../src/lib/server/core/keys/idempotency.ts';
@@ -9,7 +10,6 @@ import { packMessages } from '../../../../src/lib/server/core/log/messages.ts';
 import type { OutgoingFrame } from '../../../../src/lib/server/core/rpc.ts';
 import { parseJson } from '../../../../src/lib/server/wire/fields.ts';
 import { encodeFrame, parseFrame } from '../../../../src/lib/server/wire/frame.ts';
-import { Dice, seeds, textOf } from '../../../../harness/server/support.ts';
 
 /** A minimal frame with the first message of a log of these messages. */
 function frameOf(messages: readonly string[]) {

@@ -1,5 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { Dice, preparing, seeds } from '../../../../harness/server/support.ts';
+import {
+  bytes,
+  each,
+  formatValue,
+  itRejects,
+  json,
+} from '../../../../harness/server/wire/rejection-tables.ts';
 import { PEER_NAME_LENGTH_MAX } from '../../../../src/lib/protocol/limits.ts';
 import { EPOCH_MAX } from '../../../../src/lib/server/core/ballot.ts';
 import type { HeartbeatRequest } from '../../../../src/lib/server/core/rpc.ts';
@@ -9,8 +17,6 @@ import {
   parseHeartbeat,
   parseHeartbeatRequest,
 } from '../../../../src/lib/server/wire/heartbeat.ts';
-import { Dice, preparing, seeds } from '../../../../harness/server/support.ts';
-import { bytes, each, formatValue, itRejects, json } from '../../../../harness/server/wire/rejection-tables.ts';
 
 const PREPARE = { logId: 'L', epoch: 3, writer: 'W' };
 const HEADERS = { 'log-id': 'L', 'log-epoch': '3', 'log-writer': 'W' };

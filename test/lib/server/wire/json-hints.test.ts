@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { isUnquoted, jsonHintFor } from '../../../../src/lib/server/wire/json-hints.ts';
 import { withinDeadline } from '../../../../harness/support/time.ts';
+import { isUnquoted, jsonHintFor } from '../../../../src/lib/server/wire/json-hints.ts';
 
 const table: [text: string, mistake: RegExp | null][] = [
   [' \r\n', /empty/],

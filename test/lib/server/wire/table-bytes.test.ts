@@ -2,6 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { CHANGE, TABLE } from '../../../../harness/server/consumers/consumer-table.ts';
+import { range } from '../../../../harness/support/range.ts';
 import { DEFAULT_SETTINGS } from '../../../../src/lib/protocol/consumers/settings.ts';
 import {
   ALTERNATIVES_MAX,
@@ -19,8 +21,6 @@ import {
   encodeTable,
   PLAIN_JSON,
 } from '../../../../src/lib/server/wire/table-bytes.ts';
-import { range } from '../../../../harness/support/range.ts';
-import { CHANGE, TABLE } from '../../../../harness/server/consumers/consumer-table.ts';
 
 const FILTER_BYTES_MAX = ALTERNATIVES_MAX * TAGS_MAX * TAG_BYTES_MAX;
 /** Looks like the start of a consumer, and like the end of a table in a frame. */

@@ -1,15 +1,15 @@
 /** Tags, filters and conditions in requests, and tags in frames. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { tagged, WRITER } from '../../../../harness/server/core/tags/support.ts';
+import { bytes, itRejects } from '../../../../harness/server/wire/rejection-tables.ts';
+import { range } from '../../../../harness/support/range.ts';
 import { KeyIndex } from '../../../../src/lib/server/core/keys/idempotency.ts';
 import { WHOLE_LIST } from '../../../../src/lib/server/core/log/epochs.ts';
 import { Log } from '../../../../src/lib/server/core/log/log.ts';
 import { readAppend, readBulk, readBulkLine } from '../../../../src/lib/server/wire/append-body.ts';
 import { encodeFrame, parseFrame, readFrame } from '../../../../src/lib/server/wire/frame.ts';
 import { parseFilterQuery } from '../../../../src/lib/server/wire/tags.ts';
-import { range } from '../../../../harness/support/range.ts';
-import { tagged, WRITER } from '../../../../harness/server/core/tags/support.ts';
-import { bytes, itRejects } from '../../../../harness/server/wire/rejection-tables.ts';
 
 const names = (count: number) => range(1, count).map((n) => `t${n}`);
 const bodyOf = (fields: object, text = 'a') =>

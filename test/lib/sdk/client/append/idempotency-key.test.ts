@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { build } from 'esbuild';
-import { keyGenerator, newKey } from '../../../../../src/lib/sdk/client/append/idempotency-key.ts';
 import { CommandRun } from '../../../../../harness/support/command.ts';
 import { newDirectory } from '../../../../../harness/support/directory.ts';
+import { keyGenerator, newKey } from '../../../../../src/lib/sdk/client/append/idempotency-key.ts';
 
 const UUID_V4 = /^[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/;
 

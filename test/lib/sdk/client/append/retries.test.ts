@@ -1,11 +1,6 @@
 /** Appends share requests and backoffs, but each has its own retry budget, wait and write concern. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import type { ProblemError, Retry } from '../../../../../src/client.ts';
-import { append, health, messages } from '../../../../../harness/support/http/client.ts';
-import { startDegraded, startMaster } from '../../../../../harness/support/nodes/local.ts';
-import { range } from '../../../../../harness/support/range.ts';
-import { DEADLINE_MS, waitFor } from '../../../../../harness/support/wait.ts';
 import { type Fault, startLossyProxy } from '../../../../../harness/sdk/client/lossy-proxy.ts';
 import {
   accept,
@@ -17,6 +12,11 @@ import {
   RECEIPT,
   rejectWith,
 } from '../../../../../harness/sdk/client/support.ts';
+import { append, health, messages } from '../../../../../harness/support/http/client.ts';
+import { startDegraded, startMaster } from '../../../../../harness/support/nodes/local.ts';
+import { range } from '../../../../../harness/support/range.ts';
+import { DEADLINE_MS, waitFor } from '../../../../../harness/support/wait.ts';
+import type { ProblemError, Retry } from '../../../../../src/client.ts';
 
 const reset: Handler = (res) => res.destroy();
 const pending: Handler = (res) => json(res, 202, { ...RECEIPT, w: 2, pending: ['s1'] });

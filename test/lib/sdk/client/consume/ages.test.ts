@@ -1,8 +1,14 @@
 /** An age in the `since` of a replay or a reset means the time of the call, by the cluster's clock. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { fakeNode, type Handler, inTurn, json, rejectWith } from '../../../../../harness/sdk/client/support.ts';
 import { INFO } from '../../../../../harness/sdk/client/consume/fake-node.ts';
+import {
+  fakeNode,
+  type Handler,
+  inTurn,
+  json,
+  rejectWith,
+} from '../../../../../harness/sdk/client/support.ts';
 
 const NODE_TIME = Date.parse('2001-01-01T12:00:00Z');
 const succeed: Handler = (res) => json(res, 200, { ...INFO, from: 1, replayed: 0, dropped: 0 });

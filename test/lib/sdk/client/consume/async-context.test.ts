@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { describe, it, type TestContext } from 'node:test';
-import type { ConsumeOptions, Handler } from '../../../../../src/client.ts';
-import { waitFor } from '../../../../../harness/support/wait.ts';
 import { deliver, scriptedNode } from '../../../../../harness/sdk/client/consume/fake-node.ts';
 import { startWorker } from '../../../../../harness/sdk/client/consume/support.ts';
+import { waitFor } from '../../../../../harness/support/wait.ts';
+import type { ConsumeOptions, Handler } from '../../../../../src/client.ts';
 
 const tenant = new AsyncLocalStorage<string>();
 

@@ -1,11 +1,11 @@
 /** How the client marks and reports results. `../../../../../e2e/jobs/workers/result-scenarios.ts` has the behaviour of all workers. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import type { AppendOptions } from '../../../../../src/client.ts';
+import { gate, startWorker } from '../../../../../harness/sdk/client/consume/support.ts';
+import { clientOf } from '../../../../../harness/sdk/client/support.ts';
 import { startElected, startMaster } from '../../../../../harness/support/nodes/local.ts';
 import { range } from '../../../../../harness/support/range.ts';
-import { clientOf } from '../../../../../harness/sdk/client/support.ts';
-import { gate, startWorker } from '../../../../../harness/sdk/client/consume/support.ts';
+import type { AppendOptions } from '../../../../../src/client.ts';
 
 const JOBS = { tags: ['job'] };
 const RESULT = { message: 'done', tags: ['result'] };

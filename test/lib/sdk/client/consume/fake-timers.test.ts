@@ -1,9 +1,9 @@
 /** Runs in its own process: with fake timers, `fetch` cannot clear the timers of earlier connections. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { Snooze } from '../../../../../src/client.ts';
 import { deliver, scriptedNode } from '../../../../../harness/sdk/client/consume/fake-node.ts';
 import { gate, startWorker } from '../../../../../harness/sdk/client/consume/support.ts';
+import { Snooze } from '../../../../../src/client.ts';
 
 it('a worker gets a snoozed message again while the timers are faked', async (t) => {
   const node = await scriptedNode(t, {

@@ -2,6 +2,15 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { describe, it, type TestContext } from 'node:test';
+import {
+  deliver,
+  INFO,
+  scriptedNode,
+} from '../../../../../harness/sdk/client/consume/fake-node.ts';
+import { gate, mockPauses } from '../../../../../harness/sdk/client/consume/support.ts';
+import { json } from '../../../../../harness/sdk/client/support.ts';
+import { NEVER_MS } from '../../../../../harness/support/time.ts';
+import { waitFor } from '../../../../../harness/support/wait.ts';
 import type {
   AbortableHandler,
   ConsumeOptions,
@@ -10,11 +19,6 @@ import type {
   HandlerContext,
   ReplicatedLogClient,
 } from '../../../../../src/client.ts';
-import { NEVER_MS } from '../../../../../harness/support/time.ts';
-import { waitFor } from '../../../../../harness/support/wait.ts';
-import { json } from '../../../../../harness/sdk/client/support.ts';
-import { deliver, INFO, scriptedNode } from '../../../../../harness/sdk/client/consume/fake-node.ts';
-import { gate, mockPauses } from '../../../../../harness/sdk/client/consume/support.ts';
 
 const UNLIMITED = { handlerTimeoutMs: Number.POSITIVE_INFINITY };
 

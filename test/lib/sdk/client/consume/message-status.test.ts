@@ -1,10 +1,10 @@
 /** `messageStatus` of the JavaScript client. */
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
-import { type MessageState, TrimmedError } from '../../../../../src/client.ts';
-import { startCluster, startMaster } from '../../../../../harness/support/nodes/local.ts';
-import { clientOf, fakeNode, json, problem } from '../../../../../harness/sdk/client/support.ts';
 import { createStuckConsumer } from '../../../../../harness/sdk/client/consume/stuck-consumer.ts';
+import { clientOf, fakeNode, json, problem } from '../../../../../harness/sdk/client/support.ts';
+import { startCluster, startMaster } from '../../../../../harness/support/nodes/local.ts';
+import { type MessageState, TrimmedError } from '../../../../../src/client.ts';
 
 async function start(t: TestContext) {
   const client = clientOf([await startMaster(t, [])], { signal: t.signal, onRetry() {} });

@@ -1,13 +1,13 @@
 /** Delays, snoozes, pauses and resets beside nodes that predate them. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type ConsumerOptions, PermanentError, Snooze } from '../../../../../src/client.ts';
 import { missingHistory } from '../../../../../harness/releases/history.ts';
-import { OldRelease } from '../../../../../harness/support/nodes/old-release.ts';
-import { waitFor } from '../../../../../harness/support/wait.ts';
-import { clientOf, type Handler, rejectWith } from '../../../../../harness/sdk/client/support.ts';
 import { deliver, scriptedNode } from '../../../../../harness/sdk/client/consume/fake-node.ts';
 import { startWorker } from '../../../../../harness/sdk/client/consume/support.ts';
+import { clientOf, type Handler, rejectWith } from '../../../../../harness/sdk/client/support.ts';
+import { OldRelease } from '../../../../../harness/support/nodes/old-release.ts';
+import { waitFor } from '../../../../../harness/support/wait.ts';
+import { type ConsumerOptions, PermanentError, Snooze } from '../../../../../src/client.ts';
 
 const DAY_MS = 86_400_000;
 const OLD_MEMBER = rejectWith(409, 'old-member', { feature: 'delays' });

@@ -5,11 +5,11 @@ import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { runInNewContext } from 'node:vm';
 import { build } from 'esbuild';
-import { type Handler, PermanentError, Snooze } from '../../../../../src/client.ts';
-import { DELAY_MS_MAX } from '../../../../../src/lib/protocol/consumers/limits.ts';
-import { waitFor } from '../../../../../harness/support/wait.ts';
 import { deliver, scriptedNode } from '../../../../../harness/sdk/client/consume/fake-node.ts';
 import { gate, startWorker } from '../../../../../harness/sdk/client/consume/support.ts';
+import { waitFor } from '../../../../../harness/support/wait.ts';
+import { type Handler, PermanentError, Snooze } from '../../../../../src/client.ts';
+import { DELAY_MS_MAX } from '../../../../../src/lib/protocol/consumers/limits.ts';
 
 const SNOOZED = { snooze: [{ id: 'c.1.1', retryMs: 500 }], errors: [] };
 
@@ -35,7 +35,10 @@ async function loadCopy(): Promise<{
   Snooze: typeof Snooze;
   PermanentError: typeof PermanentError;
 }> {
-  const path = new URL('../../../../../src/lib/sdk/client/consume/handler-errors.ts', import.meta.url);
+  const path = new URL(
+    '../../../../../src/lib/sdk/client/consume/handler-errors.ts',
+    import.meta.url,
+  );
   const { outputFiles } = await build({
     entryPoints: [fileURLToPath(path)],
     bundle: true,

@@ -2,10 +2,24 @@
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { describe, it } from 'node:test';
+import {
+  deliver,
+  INFO,
+  scriptedNode,
+} from '../../../../../harness/sdk/client/consume/fake-node.ts';
+import {
+  gate,
+  mockPauses,
+  startWorker,
+} from '../../../../../harness/sdk/client/consume/support.ts';
+import {
+  fakeNode,
+  type Handler,
+  json,
+  rejectWith,
+  seqsOf,
+} from '../../../../../harness/sdk/client/support.ts';
 import { DEADLINE_MS, waitFor } from '../../../../../harness/support/wait.ts';
-import { fakeNode, type Handler, json, rejectWith, seqsOf } from '../../../../../harness/sdk/client/support.ts';
-import { deliver, INFO, scriptedNode } from '../../../../../harness/sdk/client/consume/fake-node.ts';
-import { gate, mockPauses, startWorker } from '../../../../../harness/sdk/client/consume/support.ts';
 
 const TIMED_OUT = { timedOut: true, attempt: 2 };
 const LAST = { attempt: INFO.maxAttempts };

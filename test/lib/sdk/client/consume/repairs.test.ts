@@ -2,12 +2,16 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { missingHistory } from '../../../../../harness/releases/history.ts';
+import {
+  createStuckConsumer,
+  listStates,
+  STUCK,
+} from '../../../../../harness/sdk/client/consume/stuck-consumer.ts';
+import { gate, startWorker } from '../../../../../harness/sdk/client/consume/support.ts';
+import { clientOf, fakeNode, json } from '../../../../../harness/sdk/client/support.ts';
 import { startMaster } from '../../../../../harness/support/nodes/local.ts';
 import { OldRelease } from '../../../../../harness/support/nodes/old-release.ts';
 import { waitFor } from '../../../../../harness/support/wait.ts';
-import { clientOf, fakeNode, json } from '../../../../../harness/sdk/client/support.ts';
-import { createStuckConsumer, listStates, STUCK } from '../../../../../harness/sdk/client/consume/stuck-consumer.ts';
-import { gate, startWorker } from '../../../../../harness/sdk/client/consume/support.ts';
 
 async function start(t: TestContext) {
   const client = clientOf([await startMaster(t, [])], { signal: t.signal, onRetry() {} });

@@ -1,12 +1,12 @@
 /** What a worker reports about its acks and its log. `../../../../../e2e/jobs/workers/report-scenarios.ts` has real masters. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { PendingSettlements } from '../../../../../src/lib/sdk/client/consume/pending-settlements.ts';
-import { PullStream } from '../../../../../src/lib/sdk/client/consume/pull-stream.ts';
-import { waitFor } from '../../../../../harness/support/wait.ts';
-import { fakeNode, json } from '../../../../../harness/sdk/client/support.ts';
 import { INFO, scriptedNode } from '../../../../../harness/sdk/client/consume/fake-node.ts';
 import { startWorker } from '../../../../../harness/sdk/client/consume/support.ts';
+import { fakeNode, json } from '../../../../../harness/sdk/client/support.ts';
+import { waitFor } from '../../../../../harness/support/wait.ts';
+import { PendingSettlements } from '../../../../../src/lib/sdk/client/consume/pending-settlements.ts';
+import { PullStream } from '../../../../../src/lib/sdk/client/consume/pull-stream.ts';
 
 const EMPTY = { messages: [], expired: [] };
 

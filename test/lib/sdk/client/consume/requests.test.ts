@@ -2,14 +2,26 @@
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { describe, it } from 'node:test';
+import {
+  deliver,
+  INFO,
+  scriptedNode,
+} from '../../../../../harness/sdk/client/consume/fake-node.ts';
+import { gate, startWorker } from '../../../../../harness/sdk/client/consume/support.ts';
+import {
+  accept,
+  clientOf,
+  fakeNode,
+  type Handler,
+  inTurn,
+  json,
+  rejectWith,
+} from '../../../../../harness/sdk/client/support.ts';
+import { range } from '../../../../../harness/support/range.ts';
+import { waitFor } from '../../../../../harness/support/wait.ts';
 import { downgrade } from '../../../../../src/lib/sdk/client/consume/older-nodes.ts';
 import { PendingSettlements } from '../../../../../src/lib/sdk/client/consume/pending-settlements.ts';
 import { CONSUMER_BODY_BYTES_MAX } from '../../../../../src/lib/server/api/limits.ts';
-import { range } from '../../../../../harness/support/range.ts';
-import { waitFor } from '../../../../../harness/support/wait.ts';
-import { accept, clientOf, fakeNode, type Handler, inTurn, json, rejectWith } from '../../../../../harness/sdk/client/support.ts';
-import { deliver, INFO, scriptedNode } from '../../../../../harness/sdk/client/consume/fake-node.ts';
-import { gate, startWorker } from '../../../../../harness/sdk/client/consume/support.ts';
 
 describe('a worker', () => {
   it('sends extensions and acks while a long poll is open, and cancels the poll on abort', async (t) => {

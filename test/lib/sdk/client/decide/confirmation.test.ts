@@ -1,12 +1,17 @@
 /** A decision that appends nothing is confirmed, because its node may lag. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import {
+  interceptConfirmations,
+  joinMessages,
+  recordWarnings,
+  tags,
+} from '../../../../../harness/sdk/client/decide/support.ts';
+import { MASTER_KINDS, startWithLag } from '../../../../../harness/sdk/client/layouts.ts';
+import { clientOf, disableHedging, rejectWith } from '../../../../../harness/sdk/client/support.ts';
 import { startRecovered } from '../../../../../harness/support/nodes/local.ts';
 import { holdTimers, NEVER_MS } from '../../../../../harness/support/time.ts';
 import { DEADLINE_MS } from '../../../../../harness/support/wait.ts';
-import { MASTER_KINDS, startWithLag } from '../../../../../harness/sdk/client/layouts.ts';
-import { clientOf, disableHedging, rejectWith } from '../../../../../harness/sdk/client/support.ts';
-import { interceptConfirmations, joinMessages, recordWarnings, tags } from '../../../../../harness/sdk/client/decide/support.ts';
 
 const NO_FUNDS = new Error('no funds');
 const REJECTIONS = {

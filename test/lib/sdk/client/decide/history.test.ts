@@ -1,14 +1,19 @@
 /** What a decision reads when it starts over, and its warning after many conflicts. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Entry, ReplicatedLogClient } from '../../../../../src/client.ts';
-import { continuesPosition } from '../../../../../src/lib/protocol/reads/event-id-format.ts';
+import {
+  joinMessages,
+  listReadStarts,
+  recordWarnings,
+  tags,
+} from '../../../../../harness/sdk/client/decide/support.ts';
+import { startWithLag } from '../../../../../harness/sdk/client/layouts.ts';
+import { clientOf, disableHedging } from '../../../../../harness/sdk/client/support.ts';
 import { startProxy } from '../../../../../harness/support/http/http-proxy.ts';
 import { startElected, startRecovered } from '../../../../../harness/support/nodes/local.ts';
 import { NEVER_MS } from '../../../../../harness/support/time.ts';
-import { startWithLag } from '../../../../../harness/sdk/client/layouts.ts';
-import { clientOf, disableHedging } from '../../../../../harness/sdk/client/support.ts';
-import { joinMessages, listReadStarts, recordWarnings, tags } from '../../../../../harness/sdk/client/decide/support.ts';
+import type { Entry, ReplicatedLogClient } from '../../../../../src/client.ts';
+import { continuesPosition } from '../../../../../src/lib/protocol/reads/event-id-format.ts';
 
 /** Returns the history of each run of a decider, which calls `interfere` in its first. */
 async function listRuns(

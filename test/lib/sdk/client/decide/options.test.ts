@@ -1,15 +1,15 @@
 /** The effect of each option and default of `decide`, in the client and in `EventLog`. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { DecideOptions, ReplicatedLogClient } from '../../../../../src/client.ts';
-import { EventLog, event } from '../../../../../src/events.ts';
+import { recordWarnings, tags } from '../../../../../harness/sdk/client/decide/support.ts';
+import { startWithLag } from '../../../../../harness/sdk/client/layouts.ts';
+import { clientOf, disableHedging } from '../../../../../harness/sdk/client/support.ts';
 import { setFaults } from '../../../../../harness/support/http/client.ts';
 import { startCluster, startRecovered } from '../../../../../harness/support/nodes/local.ts';
 import { NEVER_MS } from '../../../../../harness/support/time.ts';
 import { DEADLINE_MS } from '../../../../../harness/support/wait.ts';
-import { startWithLag } from '../../../../../harness/sdk/client/layouts.ts';
-import { clientOf, disableHedging } from '../../../../../harness/sdk/client/support.ts';
-import { recordWarnings, tags } from '../../../../../harness/sdk/client/decide/support.ts';
+import type { DecideOptions, ReplicatedLogClient } from '../../../../../src/client.ts';
+import { EventLog, event } from '../../../../../src/events.ts';
 
 const PAID = { type: 'paid' } as const;
 const message = JSON.stringify(PAID);

@@ -6,14 +6,14 @@ import assert from 'node:assert/strict';
 import type { RequestListener } from 'node:http';
 import { createInterface } from 'node:readline';
 import { describe, it, type TestContext } from 'node:test';
+import { serve } from '../../../../../harness/server/replication/serve.ts';
+import { DEADLINE_MS, waitFor } from '../../../../../harness/support/wait.ts';
 import { oneShotBody } from '../../../../../src/lib/protocol/outbound/one-shot-body.ts';
 import {
   BulkStream,
   PAUSE_MS_MAX,
   type Post,
 } from '../../../../../src/lib/sdk/client/line-stream/bulk-stream.ts';
-import { DEADLINE_MS, waitFor } from '../../../../../harness/support/wait.ts';
-import { serve } from '../../../../../harness/server/replication/serve.ts';
 
 /** The client's `performance.now()`, which only pongs advance. */
 let nowMs = 0;

@@ -3,13 +3,17 @@ import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import * as openTelemetry from '@opentelemetry/api';
 import { z } from 'zod';
+import { skip } from '../../../../../harness/python/support.ts';
+import {
+  createEvents,
+  DEADLINE,
+  startPython,
+} from '../../../../../harness/sdk/client/options/support.ts';
+import { clientOf } from '../../../../../harness/sdk/client/support.ts';
+import { DEFINITIONS, PAID } from '../../../../../harness/sdk/events/support.ts';
+import { startDegraded } from '../../../../../harness/support/nodes/local.ts';
 import type { AppendOptions, Receipt, ReplicatedLogClient } from '../../../../../src/client.ts';
 import { EventLog, event } from '../../../../../src/events.ts';
-import { startDegraded } from '../../../../../harness/support/nodes/local.ts';
-import { DEFINITIONS, PAID } from '../../../../../harness/sdk/events/support.ts';
-import { skip } from '../../../../../harness/python/support.ts';
-import { clientOf } from '../../../../../harness/sdk/client/support.ts';
-import { createEvents, DEADLINE, startPython } from '../../../../../harness/sdk/client/options/support.ts';
 
 type Append = (options?: AppendOptions) => Promise<Receipt>;
 

@@ -1,15 +1,23 @@
 /** The signals of all calls, the client's default times, the options of `trim`, and the default warning of `schedule`. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type CallOptions, ReplicatedLogClient, type Retry } from '../../../../../src/client.ts';
-import type { Method } from '../../../../../src/lib/sdk/client/option-names.ts';
-import { holdTimers, NEVER_MS } from '../../../../../harness/support/time.ts';
-import { waitFor } from '../../../../../harness/support/wait.ts';
 import { mockPauses } from '../../../../../harness/sdk/client/consume/support.ts';
+import { createEvents, DEADLINE } from '../../../../../harness/sdk/client/options/support.ts';
+import {
+  clientOf,
+  fakeNode,
+  inTurn,
+  json,
+  RECEIPT,
+  RecordedTail,
+  rejectWith,
+} from '../../../../../harness/sdk/client/support.ts';
 import { HOURLY } from '../../../../../harness/sdk/events/schedule-support.ts';
 import { PAID, setUp } from '../../../../../harness/sdk/events/support.ts';
-import { clientOf, fakeNode, inTurn, json, RECEIPT, RecordedTail, rejectWith } from '../../../../../harness/sdk/client/support.ts';
-import { createEvents, DEADLINE } from '../../../../../harness/sdk/client/options/support.ts';
+import { holdTimers, NEVER_MS } from '../../../../../harness/support/time.ts';
+import { waitFor } from '../../../../../harness/support/wait.ts';
+import { type CallOptions, ReplicatedLogClient, type Retry } from '../../../../../src/client.ts';
+import type { Method } from '../../../../../src/lib/sdk/client/option-names.ts';
 
 type Call = (log: ReplicatedLogClient, options: CallOptions) => Promise<unknown>;
 

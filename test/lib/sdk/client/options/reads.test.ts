@@ -1,6 +1,24 @@
 /** The options and defaults of reads and tails, in the client and in `EventLog`. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import {
+  createEvents,
+  DEADLINE,
+  markTime,
+} from '../../../../../harness/sdk/client/options/support.ts';
+import {
+  clientOf,
+  collected,
+  disableHedging,
+  fakeNode,
+  rejectWith,
+  seqsOf,
+} from '../../../../../harness/sdk/client/support.ts';
+import { PAID, setUp } from '../../../../../harness/sdk/events/support.ts';
+import { setFaults } from '../../../../../harness/support/http/client.ts';
+import { startCluster } from '../../../../../harness/support/nodes/local.ts';
+import { range } from '../../../../../harness/support/range.ts';
+import { NEVER_MS } from '../../../../../harness/support/time.ts';
 import type {
   Entry,
   LogReset,
@@ -9,13 +27,6 @@ import type {
   TailBatch,
   TailOptions,
 } from '../../../../../src/client.ts';
-import { setFaults } from '../../../../../harness/support/http/client.ts';
-import { startCluster } from '../../../../../harness/support/nodes/local.ts';
-import { range } from '../../../../../harness/support/range.ts';
-import { NEVER_MS } from '../../../../../harness/support/time.ts';
-import { PAID, setUp } from '../../../../../harness/sdk/events/support.ts';
-import { clientOf, collected, disableHedging, fakeNode, rejectWith, seqsOf } from '../../../../../harness/sdk/client/support.ts';
-import { createEvents, DEADLINE, markTime } from '../../../../../harness/sdk/client/options/support.ts';
 
 type Call<Options, Result> = (log: ReplicatedLogClient, options: Options) => Result;
 

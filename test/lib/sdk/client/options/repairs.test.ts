@@ -1,13 +1,17 @@
 /** The options and defaults of the calls that inspect and repair a consumer, in JavaScript and Python. */
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
-import type { Entry, ReplayPreview } from '../../../../../src/client.ts';
+import { skip } from '../../../../../harness/python/support.ts';
+import {
+  formatKeywords,
+  markTime,
+  startPython,
+} from '../../../../../harness/sdk/client/options/support.ts';
+import { clientOf, seqsOf } from '../../../../../harness/sdk/client/support.ts';
 import { ConsumerAt } from '../../../../../harness/support/http/consumers.ts';
 import { startMaster } from '../../../../../harness/support/nodes/local.ts';
 import { NEVER_MS } from '../../../../../harness/support/time.ts';
-import { skip } from '../../../../../harness/python/support.ts';
-import { clientOf, seqsOf } from '../../../../../harness/sdk/client/support.ts';
-import { formatKeywords, markTime, startPython } from '../../../../../harness/sdk/client/options/support.ts';
+import type { Entry, ReplayPreview } from '../../../../../src/client.ts';
 
 /** Replaced by a time between seqs 5 and 6. */
 const since = 'TIME';

@@ -3,19 +3,28 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { describe, it, type TestContext } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { skip } from '../../../../../harness/python/support.ts';
+import {
+  deliver,
+  INFO,
+  scriptedNode,
+} from '../../../../../harness/sdk/client/consume/fake-node.ts';
+import {
+  createEvents,
+  DEADLINE,
+  formatKeywords,
+  startPython,
+} from '../../../../../harness/sdk/client/options/support.ts';
+import { clientOf, json } from '../../../../../harness/sdk/client/support.ts';
+import { drain, PAID, setUp } from '../../../../../harness/sdk/events/support.ts';
+import { startMaster } from '../../../../../harness/support/nodes/local.ts';
+import { waitFor } from '../../../../../harness/support/wait.ts';
 import type { ConsumeOptions, Delivery, ReplicatedLogClient } from '../../../../../src/client.ts';
 import {
   DEFAULT_SETTINGS,
   pickSettings,
   type SettingName,
 } from '../../../../../src/lib/protocol/consumers/settings.ts';
-import { startMaster } from '../../../../../harness/support/nodes/local.ts';
-import { waitFor } from '../../../../../harness/support/wait.ts';
-import { deliver, INFO, scriptedNode } from '../../../../../harness/sdk/client/consume/fake-node.ts';
-import { drain, PAID, setUp } from '../../../../../harness/sdk/events/support.ts';
-import { skip } from '../../../../../harness/python/support.ts';
-import { clientOf, json } from '../../../../../harness/sdk/client/support.ts';
-import { createEvents, DEADLINE, formatKeywords, startPython } from '../../../../../harness/sdk/client/options/support.ts';
 
 type Worker = (
   log: ReplicatedLogClient,

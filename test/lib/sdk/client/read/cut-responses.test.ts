@@ -1,10 +1,16 @@
-/** Reads through a proxy that ends an interrupted response properly. `test/neighbours/` has the real ones. */
+/** Reads through a proxy that ends an interrupted response properly. `e2e/proxies/` has the real ones. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { python, skip } from '../../../../../harness/python/support.ts';
+import {
+  clientOf,
+  collected,
+  fakeNode,
+  inTurn,
+  seqsOf,
+} from '../../../../../harness/sdk/client/support.ts';
 import { startRecovered } from '../../../../../harness/support/nodes/local.ts';
 import { range } from '../../../../../harness/support/range.ts';
-import { python, skip } from '../../../../../harness/python/support.ts';
-import { clientOf, collected, fakeNode, inTurn, seqsOf } from '../../../../../harness/sdk/client/support.ts';
 
 type Cut = (body: string) => string | Promise<string>;
 

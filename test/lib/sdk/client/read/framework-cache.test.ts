@@ -1,8 +1,8 @@
 /** Reads bypass the cache that a framework puts into `fetch`. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { startRecovered } from '../../../../../harness/support/nodes/local.ts';
 import { clientOf, collected } from '../../../../../harness/sdk/client/support.ts';
+import { startRecovered } from '../../../../../harness/support/nodes/local.ts';
 
 const realFetch = fetch;
 

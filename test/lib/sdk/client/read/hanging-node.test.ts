@@ -2,12 +2,7 @@
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
-import type { ReplicatedLogClient } from '../../../../../src/client.ts';
-import { HEDGE_MS } from '../../../../../src/lib/sdk/client/read/hedge.ts';
 import { FaultyProxy } from '../../../../../harness/chaos/clusters/proxy.ts';
-import { startRecovered } from '../../../../../harness/support/nodes/local.ts';
-import { NEVER_MS } from '../../../../../harness/support/time.ts';
-import { DEADLINE_MS, waitFor } from '../../../../../harness/support/wait.ts';
 import {
   clientOf,
   collected,
@@ -17,6 +12,11 @@ import {
   rejectWith,
   seqsOf,
 } from '../../../../../harness/sdk/client/support.ts';
+import { startRecovered } from '../../../../../harness/support/nodes/local.ts';
+import { NEVER_MS } from '../../../../../harness/support/time.ts';
+import { DEADLINE_MS, waitFor } from '../../../../../harness/support/wait.ts';
+import type { ReplicatedLogClient } from '../../../../../src/client.ts';
+import { HEDGE_MS } from '../../../../../src/lib/sdk/client/read/hedge.ts';
 
 const POSITION = { 'log-length': '1', 'log-epoch': '1', 'log-committed': '1' };
 const readConcern = 'linearizable';

@@ -2,8 +2,6 @@
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
-import type { ReplicatedLogClient } from '../../../../../src/client.ts';
-import { DEADLINE_MS } from '../../../../../harness/support/wait.ts';
 import {
   clientOf,
   collected,
@@ -15,6 +13,8 @@ import {
   json,
   rejectWith,
 } from '../../../../../harness/sdk/client/support.ts';
+import { DEADLINE_MS } from '../../../../../harness/support/wait.ts';
+import type { ReplicatedLogClient } from '../../../../../src/client.ts';
 
 const readConcern = 'linearizable';
 const LOG = { 'log-length': '3', 'log-epoch': '1', 'log-committed': '2' };

@@ -3,10 +3,6 @@
  */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { ReplicatedLogClient } from '../../../../../src/client.ts';
-import { append, replicate } from '../../../../../harness/support/http/client.ts';
-import { startRecovered, startSecondary } from '../../../../../harness/support/nodes/local.ts';
-import { waitFor } from '../../../../../harness/support/wait.ts';
 import {
   collected,
   disableHedging,
@@ -15,6 +11,10 @@ import {
   RECEIPT,
   validateResponses,
 } from '../../../../../harness/sdk/client/support.ts';
+import { append, replicate } from '../../../../../harness/support/http/client.ts';
+import { startRecovered, startSecondary } from '../../../../../harness/support/nodes/local.ts';
+import { waitFor } from '../../../../../harness/support/wait.ts';
+import { ReplicatedLogClient } from '../../../../../src/client.ts';
 
 validateResponses();
 

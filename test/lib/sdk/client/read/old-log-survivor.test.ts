@@ -1,13 +1,17 @@
 /** A client leaves a node that still has the log from before a restore. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { mustAppend, replicate, request } from '../../../../../harness/support/http/client.ts';
+import {
+  startCluster,
+  startRecovered,
+  startSecondary,
+} from '../../../../../harness/support/nodes/local.ts';
+import { DEADLINE_MS } from '../../../../../harness/support/wait.ts';
 import { ReplicatedLogClient } from '../../../../../src/client.ts';
 import type { CancelScope } from '../../../../../src/lib/sdk/client/cancel-scope.ts';
 import { MasterRouter } from '../../../../../src/lib/sdk/client/routing/master-router.ts';
 import type { Transport } from '../../../../../src/lib/sdk/client/transport.ts';
-import { mustAppend, replicate, request } from '../../../../../harness/support/http/client.ts';
-import { startCluster, startRecovered, startSecondary } from '../../../../../harness/support/nodes/local.ts';
-import { DEADLINE_MS } from '../../../../../harness/support/wait.ts';
 
 it('a tail moves from an unready node to a ready one with a different log, even an idle log', async (t) => {
   const [old, master] = await Promise.all([startSecondary(t), startRecovered(t, [])]);

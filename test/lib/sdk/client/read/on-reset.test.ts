@@ -3,12 +3,6 @@ import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { NoAnswerError, type ReplicatedLogClient, type TailOptions } from '../../../../../src/client.ts';
-import { EventLog, event } from '../../../../../src/events.ts';
-import { TAIL_COMMENT_MS } from '../../../../../src/lib/protocol/limits.ts';
-import { STALL_MS } from '../../../../../src/lib/sdk/client/stall-warning.ts';
-import { holdTimers } from '../../../../../harness/support/time.ts';
-import { waitFor } from '../../../../../harness/support/wait.ts';
 import {
   clientOf,
   disableHedging,
@@ -18,6 +12,16 @@ import {
   RecordedTail,
   rejectWith,
 } from '../../../../../harness/sdk/client/support.ts';
+import { holdTimers } from '../../../../../harness/support/time.ts';
+import { waitFor } from '../../../../../harness/support/wait.ts';
+import {
+  NoAnswerError,
+  type ReplicatedLogClient,
+  type TailOptions,
+} from '../../../../../src/client.ts';
+import { EventLog, event } from '../../../../../src/events.ts';
+import { TAIL_COMMENT_MS } from '../../../../../src/lib/protocol/limits.ts';
+import { STALL_MS } from '../../../../../src/lib/sdk/client/stall-warning.ts';
 
 const formatId = (seq: number) => `${seq}-abcdefgh.1..1.0.`;
 const NOTED = { noted: event() };

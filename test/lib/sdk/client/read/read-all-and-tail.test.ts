@@ -5,11 +5,6 @@
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
-import { LogResetError, NoAnswerError } from '../../../../../src/client.ts';
-import { startCluster } from '../../../../../harness/support/nodes/local.ts';
-import { range } from '../../../../../harness/support/range.ts';
-import { holdTimers } from '../../../../../harness/support/time.ts';
-import { waitFor } from '../../../../../harness/support/wait.ts';
 import {
   clientOf,
   collected,
@@ -25,6 +20,11 @@ import {
   seqsOf,
   validateResponses,
 } from '../../../../../harness/sdk/client/support.ts';
+import { startCluster } from '../../../../../harness/support/nodes/local.ts';
+import { range } from '../../../../../harness/support/range.ts';
+import { holdTimers } from '../../../../../harness/support/time.ts';
+import { waitFor } from '../../../../../harness/support/wait.ts';
+import { LogResetError, NoAnswerError } from '../../../../../src/client.ts';
 
 validateResponses();
 

@@ -3,7 +3,10 @@ import { describe, it, type TestContext } from 'node:test';
 import type { Health } from '../../../../../src/lib/sdk/client/admin/health.ts';
 import { CancelScope } from '../../../../../src/lib/sdk/client/cancel-scope.ts';
 import { NoAnswerError } from '../../../../../src/lib/sdk/client/errors.ts';
-import { PROBE_INTERVAL_MS, ReadRouter } from '../../../../../src/lib/sdk/client/read/read-router.ts';
+import {
+  PROBE_INTERVAL_MS,
+  ReadRouter,
+} from '../../../../../src/lib/sdk/client/read/read-router.ts';
 import { type Transport, toClientError } from '../../../../../src/lib/sdk/client/transport.ts';
 
 /** A router of the nodes a, b and c, of which c is the master. A node without a length hangs. */

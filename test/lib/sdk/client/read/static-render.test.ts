@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { describe, it, type TestContext } from 'node:test';
-import type { ReplicatedLogClient } from '../../../../../src/client.ts';
+import { clientOf, collected } from '../../../../../harness/sdk/client/support.ts';
+import { change, openWallets } from '../../../../../harness/sdk/entities/support.ts';
 import { startProxy } from '../../../../../harness/support/http/http-proxy.ts';
 import { startRecovered } from '../../../../../harness/support/nodes/local.ts';
-import { change, openWallets } from '../../../../../harness/sdk/entities/support.ts';
-import { clientOf, collected } from '../../../../../harness/sdk/client/support.ts';
+import type { ReplicatedLogClient } from '../../../../../src/client.ts';
 
 const realFetch = fetch;
 

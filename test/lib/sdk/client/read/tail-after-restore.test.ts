@@ -2,13 +2,17 @@
 import assert from 'node:assert/strict';
 import { cpSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
-import type { LogReset } from '../../../../../src/client.ts';
+import {
+  clientOf,
+  RecordedTail,
+  validateResponses,
+} from '../../../../../harness/sdk/client/support.ts';
 import { newDirectory } from '../../../../../harness/support/directory.ts';
 import { setFaults } from '../../../../../harness/support/http/client.ts';
 import { startCluster } from '../../../../../harness/support/nodes/local.ts';
 import { processes } from '../../../../../harness/support/nodes/processes.ts';
 import { waitFor } from '../../../../../harness/support/wait.ts';
-import { clientOf, RecordedTail, validateResponses } from '../../../../../harness/sdk/client/support.ts';
+import type { LogReset } from '../../../../../src/client.ts';
 
 validateResponses();
 

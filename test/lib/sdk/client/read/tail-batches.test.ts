@@ -2,13 +2,18 @@
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
+import { startNodes } from '../../../../../harness/sdk/client/layouts.ts';
+import {
+  clientOf,
+  collected,
+  fakeNode,
+  seqsOf,
+} from '../../../../../harness/sdk/client/support.ts';
+import { range } from '../../../../../harness/support/range.ts';
+import { waitFor } from '../../../../../harness/support/wait.ts';
 import type { TailBatch } from '../../../../../src/client.ts';
 import { CancelScope } from '../../../../../src/lib/sdk/client/cancel-scope.ts';
 import { collectBatches } from '../../../../../src/lib/sdk/client/read/tail-batches.ts';
-import { range } from '../../../../../harness/support/range.ts';
-import { waitFor } from '../../../../../harness/support/wait.ts';
-import { startNodes } from '../../../../../harness/sdk/client/layouts.ts';
-import { clientOf, collected, fakeNode, seqsOf } from '../../../../../harness/sdk/client/support.ts';
 
 const formatEntries = (...seqs: number[]) =>
   seqs.map((seq) => `id: ${seq}\ndata: {"seq":${seq},"message":"m"}\n\n`).join('');

@@ -1,10 +1,19 @@
 /** The client on a log whose first messages are trimmed. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { type LogReset, LogResetError, type TailEntry, TrimmedError } from '../../../../../src/client.ts';
+import {
+  clientOf,
+  collected,
+  validateResponses,
+} from '../../../../../harness/sdk/client/support.ts';
 import { request } from '../../../../../harness/support/http/client.ts';
 import { startCluster } from '../../../../../harness/support/nodes/local.ts';
-import { clientOf, collected, validateResponses } from '../../../../../harness/sdk/client/support.ts';
+import {
+  type LogReset,
+  LogResetError,
+  type TailEntry,
+  TrimmedError,
+} from '../../../../../src/client.ts';
 
 validateResponses();
 

@@ -1,12 +1,12 @@
 /** Reads that end at a time. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { ReadOptions } from '../../../../../src/client.ts';
+import { startNodes } from '../../../../../harness/sdk/client/layouts.ts';
+import { clientOf } from '../../../../../harness/sdk/client/support.ts';
 import { runCommand } from '../../../../../harness/support/command.ts';
 import { request } from '../../../../../harness/support/http/client.ts';
 import { waitFor } from '../../../../../harness/support/wait.ts';
-import { startNodes } from '../../../../../harness/sdk/client/layouts.ts';
-import { clientOf } from '../../../../../harness/sdk/client/support.ts';
+import type { ReadOptions } from '../../../../../src/client.ts';
 
 it('returns the messages before `until`, also with since, last and tags, and 400 for a tail', async (t) => {
   const { master, nodes } = await startNodes(t);

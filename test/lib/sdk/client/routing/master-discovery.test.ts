@@ -1,12 +1,12 @@
 /** Master discovery: which node is chosen for each combination of health responses. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { range } from '../../../../../harness/support/range.ts';
+import { DEADLINE_MS } from '../../../../../harness/support/wait.ts';
 import { type Health, readHealth } from '../../../../../src/lib/sdk/client/admin/health.ts';
 import { CancelScope } from '../../../../../src/lib/sdk/client/cancel-scope.ts';
 import { NoAnswerError } from '../../../../../src/lib/sdk/client/errors.ts';
 import { findMaster } from '../../../../../src/lib/sdk/client/routing/master-discovery.ts';
-import { range } from '../../../../../harness/support/range.ts';
-import { DEADLINE_MS } from '../../../../../harness/support/wait.ts';
 
 type ReportedMaster = readonly [id: string, epoch: number] | null;
 

@@ -5,8 +5,6 @@
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
-import type { Retry } from '../../../../../src/client.ts';
-import { DEADLINE_MS, waitFor } from '../../../../../harness/support/wait.ts';
 import {
   accept,
   clientOf,
@@ -18,6 +16,8 @@ import {
   rejectWith,
   SHORT_TIMEOUT,
 } from '../../../../../harness/sdk/client/support.ts';
+import { DEADLINE_MS, waitFor } from '../../../../../harness/support/wait.ts';
+import type { Retry } from '../../../../../src/client.ts';
 
 /** What a fake member reports in `/health`, and how it responds to an append. */
 interface Fake {

@@ -1,8 +1,6 @@
 /** How the client reads and changes the membership. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import type { Retry } from '../../../../../src/client.ts';
-import { freePort } from '../../../../../harness/support/nodes/port.ts';
 import {
   clientOf,
   type FakeNode,
@@ -12,6 +10,8 @@ import {
   json,
   rejectWith,
 } from '../../../../../harness/sdk/client/support.ts';
+import { freePort } from '../../../../../harness/support/nodes/port.ts';
+import type { Retry } from '../../../../../src/client.ts';
 
 const LIST = {
   epoch: 4,

@@ -1,11 +1,11 @@
 /** A node returns 408 if the client's process pauses in the middle of a request, as in a handler that blocks. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { python, skip } from '../../../../../harness/python/support.ts';
+import { clientOf, json } from '../../../../../harness/sdk/client/support.ts';
 import { messages } from '../../../../../harness/support/http/client.ts';
 import { startProxy } from '../../../../../harness/support/http/http-proxy.ts';
 import { startCluster } from '../../../../../harness/support/nodes/local.ts';
-import { python, skip } from '../../../../../harness/python/support.ts';
-import { clientOf, json } from '../../../../../harness/sdk/client/support.ts';
 
 const TIMED_OUT = { type: '/problems/request-timeout', status: 408, detail: 'too slow' };
 

@@ -3,8 +3,6 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { ProblemError, type Retry } from '../../../../../src/client.ts';
-import { serve } from '../../../../../harness/server/replication/serve.ts';
 import {
   accept,
   clientOf,
@@ -17,6 +15,8 @@ import {
   rejectWith,
   seqsOf,
 } from '../../../../../harness/sdk/client/support.ts';
+import { serve } from '../../../../../harness/server/replication/serve.ts';
+import { ProblemError, type Retry } from '../../../../../src/client.ts';
 
 describe('onRetry', () => {
   it('is called before each backoff of an append, and a response resets the failure count', async (t) => {

@@ -1,8 +1,14 @@
 /** Without `onRetry`, a stalled call emits a process warning that names the cause. */
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, it, mock } from 'node:test';
+import {
+  accept,
+  fakeNode,
+  json,
+  RECEIPT,
+  rejectWith,
+} from '../../../../../harness/sdk/client/support.ts';
 import { DEADLINE_MS, waitFor } from '../../../../../harness/support/wait.ts';
-import { accept, fakeNode, json, RECEIPT, rejectWith } from '../../../../../harness/sdk/client/support.ts';
 
 /** Longer than the stall threshold, in ms. */
 const LONG_MS = 3500;

@@ -2,10 +2,15 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { runInNewContext } from 'node:vm';
-import { copyState } from '../../../../../src/lib/sdk/events/entities/copy-state.ts';
-import { range } from '../../../../../harness/support/range.ts';
 import { accept, fakeNode } from '../../../../../harness/sdk/client/support.ts';
-import { charge, listOutcomes, openWallets, setUp } from '../../../../../harness/sdk/entities/support.ts';
+import {
+  charge,
+  listOutcomes,
+  openWallets,
+  setUp,
+} from '../../../../../harness/sdk/entities/support.ts';
+import { range } from '../../../../../harness/support/range.ts';
+import { copyState } from '../../../../../src/lib/sdk/events/entities/copy-state.ts';
 
 it('entity() throws for an invalid option', async (t) => {
   const { client } = await fakeNode(t, accept);

@@ -1,16 +1,8 @@
 /** The cached state: what it saves, and when it must not be used. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { EventLog } from '../../../../../src/events.ts';
 import { copyDirectory } from '../../../../../harness/backup/support.ts';
-import { newDirectory } from '../../../../../harness/support/directory.ts';
-import { startProxy } from '../../../../../harness/support/http/http-proxy.ts';
-import { newDiskCluster, startElected, startRecovered } from '../../../../../harness/support/nodes/local.ts';
-import { range } from '../../../../../harness/support/range.ts';
-import { NEVER_MS } from '../../../../../harness/support/time.ts';
-import { DEADLINE_MS } from '../../../../../harness/support/wait.ts';
 import { listReadStarts } from '../../../../../harness/sdk/client/decide/support.ts';
-import { drain } from '../../../../../harness/sdk/events/support.ts';
 import { clientOf, collected, rejectWith } from '../../../../../harness/sdk/client/support.ts';
 import {
   change,
@@ -21,6 +13,18 @@ import {
   setUp,
   WALLET,
 } from '../../../../../harness/sdk/entities/support.ts';
+import { drain } from '../../../../../harness/sdk/events/support.ts';
+import { newDirectory } from '../../../../../harness/support/directory.ts';
+import { startProxy } from '../../../../../harness/support/http/http-proxy.ts';
+import {
+  newDiskCluster,
+  startElected,
+  startRecovered,
+} from '../../../../../harness/support/nodes/local.ts';
+import { range } from '../../../../../harness/support/range.ts';
+import { NEVER_MS } from '../../../../../harness/support/time.ts';
+import { DEADLINE_MS } from '../../../../../harness/support/wait.ts';
+import { EventLog } from '../../../../../src/events.ts';
 
 const LONG_HISTORY = range(1, 2500).map(() => change(1));
 

@@ -4,10 +4,17 @@ import { createHash } from 'node:crypto';
 import { it } from 'node:test';
 import { buildSync } from 'esbuild';
 import { ROOT } from '../../../../../harness/manual/pages.ts';
-import { range } from '../../../../../harness/support/range.ts';
 import { recordWarnings } from '../../../../../harness/sdk/client/decide/support.ts';
 import { collected } from '../../../../../harness/sdk/client/support.ts';
-import { change, charge, listOutcomes, move, openWallets, setUp } from '../../../../../harness/sdk/entities/support.ts';
+import {
+  change,
+  charge,
+  listOutcomes,
+  move,
+  openWallets,
+  setUp,
+} from '../../../../../harness/sdk/entities/support.ts';
+import { range } from '../../../../../harness/support/range.ts';
 
 const commandId = 'c1';
 const hashText = (text: string) =>

@@ -4,12 +4,6 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { describe, it } from 'node:test';
 import * as openTelemetry from '@opentelemetry/api';
 import { z } from 'zod';
-import { EventLog, event } from '../../../../../src/events.ts';
-import { setFaults } from '../../../../../harness/support/http/client.ts';
-import { range } from '../../../../../harness/support/range.ts';
-import { NEVER_MS } from '../../../../../harness/support/time.ts';
-import { waitFor } from '../../../../../harness/support/wait.ts';
-import { listAncestors, recordSpans } from '../../../../../harness/sdk/events/spans.ts';
 import { MASTER_KINDS, startWithLag } from '../../../../../harness/sdk/client/layouts.ts';
 import { clientOf, fakeNode } from '../../../../../harness/sdk/client/support.ts';
 import {
@@ -22,6 +16,12 @@ import {
   setUp,
   WALLET,
 } from '../../../../../harness/sdk/entities/support.ts';
+import { listAncestors, recordSpans } from '../../../../../harness/sdk/events/spans.ts';
+import { setFaults } from '../../../../../harness/support/http/client.ts';
+import { range } from '../../../../../harness/support/range.ts';
+import { NEVER_MS } from '../../../../../harness/support/time.ts';
+import { waitFor } from '../../../../../harness/support/wait.ts';
+import { EventLog, event } from '../../../../../src/events.ts';
 
 describe('a command', () => {
   it('gets the state and the version, and resolves with its seqs', async (t) => {

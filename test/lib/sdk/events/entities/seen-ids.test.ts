@@ -1,11 +1,14 @@
 /** A new `commandId` needs no lookup, and a repeat is never missed. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { change, charge, openWallets, setUp } from '../../../../../harness/sdk/entities/support.ts';
+import { range } from '../../../../../harness/support/range.ts';
 import type { ReplicatedLogClient } from '../../../../../src/client.ts';
 import { buildIdTag } from '../../../../../src/lib/sdk/events/entities/command-tags.ts';
-import { SEEN_IDS_BYTES_MAX, SeenIds } from '../../../../../src/lib/sdk/events/entities/seen-ids.ts';
-import { range } from '../../../../../harness/support/range.ts';
-import { change, charge, openWallets, setUp } from '../../../../../harness/sdk/entities/support.ts';
+import {
+  SEEN_IDS_BYTES_MAX,
+  SeenIds,
+} from '../../../../../src/lib/sdk/events/entities/seen-ids.ts';
 
 const DUPLICATE = { seq: 2, count: 1, isDuplicate: true };
 const buildTag = (id: unknown) => buildIdTag(['wallet:a'], `${id}`) as string;

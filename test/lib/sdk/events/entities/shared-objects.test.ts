@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { z } from 'zod';
+import { clientOf } from '../../../../../harness/sdk/client/support.ts';
+import { startRecovered } from '../../../../../harness/support/nodes/local.ts';
+import { range } from '../../../../../harness/support/range.ts';
 import { EventLog, event } from '../../../../../src/events.ts';
 import { EvolveProfile } from '../../../../../src/lib/sdk/events/entities/evolve-profile.ts';
 import { StateBuilder } from '../../../../../src/lib/sdk/events/entities/state-builder.ts';
-import { startRecovered } from '../../../../../harness/support/nodes/local.ts';
-import { range } from '../../../../../harness/support/range.ts';
-import { clientOf } from '../../../../../harness/sdk/client/support.ts';
 
 interface Access {
   admins: string[];

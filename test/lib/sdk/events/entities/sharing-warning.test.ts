@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { z } from 'zod';
-import { EventLog, event } from '../../../../../src/events.ts';
+import { clientOf } from '../../../../../harness/sdk/client/support.ts';
 import { startRecovered } from '../../../../../harness/support/nodes/local.ts';
 import { range } from '../../../../../harness/support/range.ts';
-import { clientOf } from '../../../../../harness/sdk/client/support.ts';
+import { EventLog, event } from '../../../../../src/events.ts';
 
 interface Review {
   notes: string[];

@@ -7,13 +7,13 @@ import { describe, it, type TestContext } from 'node:test';
 import { transformSync } from 'esbuild';
 import { z } from 'zod';
 import { writeAtomically } from '../../../../../examples/shop/src/files.ts';
-import { LogResetError } from '../../../../../src/client.ts';
-import { EventLog, event } from '../../../../../src/events.ts';
+import { findExcerpt, runCode } from '../../../../../harness/manual/excerpts.ts';
+import { textOf } from '../../../../../harness/manual/pages.ts';
 import { setUp } from '../../../../../harness/sdk/events/support.ts';
 import { newDirectory } from '../../../../../harness/support/directory.ts';
 import { waitFor } from '../../../../../harness/support/wait.ts';
-import { findExcerpt, runCode } from '../../../../../harness/manual/excerpts.ts';
-import { textOf } from '../../../../../harness/manual/pages.ts';
+import { LogResetError } from '../../../../../src/client.ts';
+import { EventLog, event } from '../../../../../src/events.ts';
 
 const skip = !isBuiltin('node:sqlite') && 'this Node has no node:sqlite';
 

@@ -1,8 +1,18 @@
 /** Delays, pauses and resets over HTTP, on in-process nodes with a fixed master. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { append, assertStatus, mustAppend, request } from '../../../../../harness/support/http/client.ts';
-import { ConsumerAt, idsOf, LONG_POLL, seqsOf } from '../../../../../harness/support/http/consumers.ts';
+import {
+  append,
+  assertStatus,
+  mustAppend,
+  request,
+} from '../../../../../harness/support/http/client.ts';
+import {
+  ConsumerAt,
+  idsOf,
+  LONG_POLL,
+  seqsOf,
+} from '../../../../../harness/support/http/consumers.ts';
 import { startCluster, startRecovered } from '../../../../../harness/support/nodes/local.ts';
 
 const HOUR_MS = 3_600_000;

@@ -1,14 +1,20 @@
 /** The large blocks that consumers keep between pulls, on real sealed segments. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { ConsumerLeases, LEASE_IDLE_MS } from '../../../../../src/lib/server/api/consumers/leases.ts';
-import { BlockLease } from '../../../../../src/lib/server/api/read/block-lease.ts';
-import { memoryBudget, sizeMemoryBudget } from '../../../../../src/lib/server/http/memory-budget.ts';
-import type { SealedLog } from '../../../../../src/lib/server/storage/sealed/sealed-log.ts';
-import { newDirectory } from '../../../../../harness/support/directory.ts';
-import { waitFor } from '../../../../../harness/support/wait.ts';
 import { quickDisk } from '../../../../../harness/server/storage/sealed-support.ts';
 import { append, watched } from '../../../../../harness/server/storage/support.ts';
+import { newDirectory } from '../../../../../harness/support/directory.ts';
+import { waitFor } from '../../../../../harness/support/wait.ts';
+import {
+  ConsumerLeases,
+  LEASE_IDLE_MS,
+} from '../../../../../src/lib/server/api/consumers/leases.ts';
+import { BlockLease } from '../../../../../src/lib/server/api/read/block-lease.ts';
+import {
+  memoryBudget,
+  sizeMemoryBudget,
+} from '../../../../../src/lib/server/http/memory-budget.ts';
+import type { SealedLog } from '../../../../../src/lib/server/storage/sealed/sealed-log.ts';
 
 const BATCH = 2000;
 const KEY_BYTES = 200;

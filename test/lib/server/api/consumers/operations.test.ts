@@ -1,7 +1,12 @@
 /** Replays, pending messages and new filters over HTTP, on in-process nodes with a fixed master. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { assertStatus, type HasUrl, mustAppend, request } from '../../../../../harness/support/http/client.ts';
+import {
+  assertStatus,
+  type HasUrl,
+  mustAppend,
+  request,
+} from '../../../../../harness/support/http/client.ts';
 import {
   ConsumerAt,
   type Delivery,

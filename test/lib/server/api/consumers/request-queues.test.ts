@@ -4,9 +4,9 @@ import { EventEmitter } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { describe, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { range } from '../../../../../harness/support/range.ts';
 import { RequestQueues } from '../../../../../src/lib/server/api/consumers/request-queues.ts';
 import { QUEUED_REQUESTS_MAX } from '../../../../../src/lib/server/api/limits.ts';
-import { range } from '../../../../../harness/support/range.ts';
 
 function createQueues() {
   const queues = new RequestQueues();

@@ -3,6 +3,16 @@ import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import {
+  assertStatus,
+  mustAppend,
+  post,
+  request,
+} from '../../../../../harness/support/http/client.ts';
+import { ConsumerAt, idsOf } from '../../../../../harness/support/http/consumers.ts';
+import { startRecovered } from '../../../../../harness/support/nodes/local.ts';
+import { isTls } from '../../../../../harness/support/nodes/transport.ts';
+import { waitFor } from '../../../../../harness/support/wait.ts';
 import { RequestQueues } from '../../../../../src/lib/server/api/consumers/request-queues.ts';
 import {
   MeteredLog,
@@ -10,11 +20,6 @@ import {
   WORK_MAX,
 } from '../../../../../src/lib/server/consumers/search/metered-log.ts';
 import { HELD_MS } from '../../../../../src/lib/server/http/inbound/request-context.ts';
-import { assertStatus, mustAppend, post, request } from '../../../../../harness/support/http/client.ts';
-import { ConsumerAt, idsOf } from '../../../../../harness/support/http/consumers.ts';
-import { startRecovered } from '../../../../../harness/support/nodes/local.ts';
-import { isTls } from '../../../../../harness/support/nodes/transport.ts';
-import { waitFor } from '../../../../../harness/support/wait.ts';
 
 const skip = (process.env.RUNTIME !== undefined || isTls) && 'the node is another process';
 

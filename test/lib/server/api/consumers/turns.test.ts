@@ -1,14 +1,14 @@
 /** How consumer requests share the turns of the event loop, on real sealed segments. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { append, diskWith, using, watched } from '../../../../../harness/server/storage/support.ts';
+import { newDirectory } from '../../../../../harness/support/directory.ts';
 import { ConsumerTurns } from '../../../../../src/lib/server/api/consumers/turns.ts';
 import {
   type MeteredLog,
   WORK_MAX,
 } from '../../../../../src/lib/server/consumers/search/metered-log.ts';
 import { Log } from '../../../../../src/lib/server/core/log/log.ts';
-import { newDirectory } from '../../../../../harness/support/directory.ts';
-import { append, diskWith, using, watched } from '../../../../../harness/server/storage/support.ts';
 
 describe('ConsumerTurns', () => {
   it('serves long steps in rotation, and a short step before they end', async () => {

@@ -1,9 +1,9 @@
 /** `before` at a secondary that lags, with conditional requests, and on a tail. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { serveSecondary } from '../../../../../harness/server/replication/secondary-server.ts';
 import { request } from '../../../../../harness/support/http/client.ts';
 import { waitFor } from '../../../../../harness/support/wait.ts';
-import { serveSecondary } from '../../../../../harness/server/replication/secondary-server.ts';
 
 const FIRST = { epoch: 1, writer: '', firstSeq: 1 };
 const NO_WAIT = { prefer: 'wait=0' };

@@ -1,13 +1,13 @@
 /** Pages and tails with `tags`, at a secondary whose log the test writes. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { TAIL_COMMENT_MS } from '../../../../../src/lib/protocol/limits.ts';
-import { packMessages } from '../../../../../src/lib/server/core/log/messages.ts';
+import { serveSecondary } from '../../../../../harness/server/replication/secondary-server.ts';
 import { assertStatus, request } from '../../../../../harness/support/http/client.ts';
 import { type EventReader, follow } from '../../../../../harness/support/http/events.ts';
 import { range } from '../../../../../harness/support/range.ts';
 import { waitFor } from '../../../../../harness/support/wait.ts';
-import { serveSecondary } from '../../../../../harness/server/replication/secondary-server.ts';
+import { TAIL_COMMENT_MS } from '../../../../../src/lib/protocol/limits.ts';
+import { packMessages } from '../../../../../src/lib/server/core/log/messages.ts';
 
 const NDJSON = { accept: 'application/x-ndjson' };
 const TAGS = ['a', 'a,b', '', 'c', 'b,a', 'b'];

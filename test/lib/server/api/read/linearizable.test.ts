@@ -3,13 +3,13 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { serveRoutes } from '../../../../../harness/server/api/served-routes.ts';
+import { assertStatus } from '../../../../../harness/support/http/client.ts';
 import type { ReadEnd } from '../../../../../src/lib/server/core/concerns/read-barrier.ts';
 import type { ConfirmEnd } from '../../../../../src/lib/server/core/concerns/read-index.ts';
 import { Log } from '../../../../../src/lib/server/core/log/log.ts';
 import { packMessages } from '../../../../../src/lib/server/core/log/messages.ts';
 import type { Rejection } from '../../../../../src/lib/server/core/rejection.ts';
-import { assertStatus } from '../../../../../harness/support/http/client.ts';
-import { serveRoutes } from '../../../../../harness/server/api/served-routes.ts';
 
 /** A fake master with the messages A to E, of which A to C are initially committed. */
 class FakePort {

@@ -11,6 +11,11 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { describe, it, type TestContext } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { quickDisk } from '../../../../../harness/server/storage/sealed-support.ts';
+import { FIRST, watched } from '../../../../../harness/server/storage/support.ts';
+import { newDirectory } from '../../../../../harness/support/directory.ts';
+import { range } from '../../../../../harness/support/range.ts';
+import { waitFor } from '../../../../../harness/support/wait.ts';
 import type { NodePort } from '../../../../../src/lib/server/api/ports.ts';
 import { readEntry } from '../../../../../src/lib/server/api/read/entry.ts';
 import { READS_TURN_MS } from '../../../../../src/lib/server/api/read/limits.ts';
@@ -28,11 +33,6 @@ import {
 } from '../../../../../src/lib/server/http/memory-budget.ts';
 import { processHeap } from '../../../../../src/lib/server/runtime/process/memory-limit.ts';
 import type { SealedLog } from '../../../../../src/lib/server/storage/sealed/sealed-log.ts';
-import { newDirectory } from '../../../../../harness/support/directory.ts';
-import { range } from '../../../../../harness/support/range.ts';
-import { waitFor } from '../../../../../harness/support/wait.ts';
-import { quickDisk } from '../../../../../harness/server/storage/sealed-support.ts';
-import { FIRST, watched } from '../../../../../harness/server/storage/support.ts';
 
 const MIB = 2 ** 20;
 const LIST = 'application/json';

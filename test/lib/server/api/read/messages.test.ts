@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { EventEmitter } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { describe, it } from 'node:test';
-import { readyForMore } from '../../../../../src/lib/server/http/inbound/request-context.ts';
-import { preparing } from '../../../../../harness/server/support.ts';
 import { serveSecondary } from '../../../../../harness/server/replication/secondary-server.ts';
+import { preparing } from '../../../../../harness/server/support.ts';
+import { readyForMore } from '../../../../../src/lib/server/http/inbound/request-context.ts';
 
 describe('readyForMore', () => {
   const fakeResponse = (state: { writableNeedDrain: boolean; destroyed: boolean }) =>

@@ -1,12 +1,12 @@
 /** The `Log-*` headers describe the body of a response, even if the log changes while that is built. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { ConsumerTurns } from '../../../../../src/lib/server/api/consumers/turns.ts';
-import { packMessages } from '../../../../../src/lib/server/core/log/messages.ts';
+import { serveSecondary } from '../../../../../harness/server/replication/secondary-server.ts';
 import { messages, mustAppend, request } from '../../../../../harness/support/http/client.ts';
 import { ConsumerAt } from '../../../../../harness/support/http/consumers.ts';
 import { startCluster } from '../../../../../harness/support/nodes/local.ts';
-import { serveSecondary } from '../../../../../harness/server/replication/secondary-server.ts';
+import { ConsumerTurns } from '../../../../../src/lib/server/api/consumers/turns.ts';
+import { packMessages } from '../../../../../src/lib/server/core/log/messages.ts';
 
 const EPOCHS = [{ epoch: 1, writer: '', firstSeq: 1 }];
 

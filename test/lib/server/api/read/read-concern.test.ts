@@ -1,10 +1,13 @@
 /** Reading only committed entries: pages, NDJSON, single entries and tails. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import {
+  type ServedSecondary,
+  serveSecondary,
+} from '../../../../../harness/server/replication/secondary-server.ts';
 import { request } from '../../../../../harness/support/http/client.ts';
 import { watch } from '../../../../../harness/support/http/events.ts';
 import { waitFor } from '../../../../../harness/support/wait.ts';
-import { type ServedSecondary, serveSecondary } from '../../../../../harness/server/replication/secondary-server.ts';
 
 const MAJORITY = '/messages?readConcern=majority';
 /** In `EPOCHS`, a later master has written everything from seq 3 on. */

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { range } from '../../../../../harness/support/range.ts';
 import { READS_TURN_MS } from '../../../../../src/lib/server/api/read/limits.ts';
 import { hasReadTime, yieldToOthers } from '../../../../../src/lib/server/api/read/read-queue.ts';
-import { range } from '../../../../../harness/support/range.ts';
 
 describe('the queue of readers', () => {
   it('runs 100 readers in order, and only as many in each turn as fit its time', async (t) => {

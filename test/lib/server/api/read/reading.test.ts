@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { serve } from '../../../../../harness/server/api/serve.ts';
+import { serveSecondary } from '../../../../../harness/server/replication/secondary-server.ts';
+import { Dice, seeds } from '../../../../../harness/server/support.ts';
+import { request } from '../../../../../harness/support/http/client.ts';
+import { follow } from '../../../../../harness/support/http/events.ts';
+import { waitFor } from '../../../../../harness/support/wait.ts';
 import type { NodePort } from '../../../../../src/lib/server/api/ports.ts';
 import { encodeLines } from '../../../../../src/lib/server/api/read/lines.ts';
 import { listRoute } from '../../../../../src/lib/server/api/read/messages.ts';
 import type { ReadEnd } from '../../../../../src/lib/server/core/concerns/read-barrier.ts';
 import { Log } from '../../../../../src/lib/server/core/log/log.ts';
 import { packMessages } from '../../../../../src/lib/server/core/log/messages.ts';
-import { request } from '../../../../../harness/support/http/client.ts';
-import { follow } from '../../../../../harness/support/http/events.ts';
-import { waitFor } from '../../../../../harness/support/wait.ts';
-import { Dice, seeds } from '../../../../../harness/server/support.ts';
-import { serveSecondary } from '../../../../../harness/server/replication/secondary-server.ts';
-import { serve } from '../../../../../harness/server/api/serve.ts';
 
 const LINES = { accept: 'application/x-ndjson' };
 

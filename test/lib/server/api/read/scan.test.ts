@@ -4,6 +4,8 @@ import { EventEmitter } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { describe, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { SimColdLog } from '../../../../../harness/simulator/world/sim-cold-log.ts';
+import { range } from '../../../../../harness/support/range.ts';
 import type { TagFilter } from '../../../../../src/lib/protocol/tags/tags.ts';
 import { SEARCH_SLICE_MS } from '../../../../../src/lib/server/api/limits.ts';
 import { LineEncoder } from '../../../../../src/lib/server/api/read/encoders.ts';
@@ -21,8 +23,6 @@ import { DamagedError } from '../../../../../src/lib/server/core/log/cold-log.ts
 import { Log } from '../../../../../src/lib/server/core/log/log.ts';
 import { packMessages } from '../../../../../src/lib/server/core/log/messages.ts';
 import { parseFilterQuery } from '../../../../../src/lib/server/wire/tags.ts';
-import { SimColdLog } from '../../../../../harness/simulator/world/sim-cold-log.ts';
-import { range } from '../../../../../harness/support/range.ts';
 
 const BLOCK_ENTRIES = 4;
 const COLD_LENGTH = 12;

@@ -2,12 +2,15 @@
 import assert from 'node:assert/strict';
 import { get, type IncomingMessage } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
-import { packMessages } from '../../../../../src/lib/server/core/log/messages.ts';
+import {
+  type ServedSecondary,
+  serveSecondary,
+} from '../../../../../harness/server/replication/secondary-server.ts';
+import { preparing } from '../../../../../harness/server/support.ts';
 import { follow } from '../../../../../harness/support/http/events.ts';
 import { range } from '../../../../../harness/support/range.ts';
 import { waitFor } from '../../../../../harness/support/wait.ts';
-import { preparing } from '../../../../../harness/server/support.ts';
-import { type ServedSecondary, serveSecondary } from '../../../../../harness/server/replication/secondary-server.ts';
+import { packMessages } from '../../../../../src/lib/server/core/log/messages.ts';
 
 const FIRST = { epoch: 1, writer: '', firstSeq: 1 };
 /** The epoch list of a new master whose log diverges at this seq. */

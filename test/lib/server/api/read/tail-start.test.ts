@@ -1,12 +1,12 @@
 /** A tail with `last` or `since` delivers every message that is appended after its response headers. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { packMessages } from '../../../../../src/lib/server/core/log/messages.ts';
+import { serveSecondary } from '../../../../../harness/server/replication/secondary-server.ts';
 import { append, untilHealth } from '../../../../../harness/support/http/client.ts';
 import { type EventReader, follow } from '../../../../../harness/support/http/events.ts';
 import { startCluster } from '../../../../../harness/support/nodes/local.ts';
 import { waitFor } from '../../../../../harness/support/wait.ts';
-import { serveSecondary } from '../../../../../harness/server/replication/secondary-server.ts';
+import { packMessages } from '../../../../../src/lib/server/core/log/messages.ts';
 
 const FIRST = { epoch: 1, writer: '', firstSeq: 1 };
 const failoverAt = (firstSeq: number) => [FIRST, { epoch: 2, writer: '', firstSeq }];

@@ -2,10 +2,6 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { DELAY_MS_MAX, RETRY_MAX_MS } from '../../../../../src/lib/protocol/consumers/limits.ts';
-import { computeRetryDelay } from '../../../../../src/lib/protocol/consumers/settings.ts';
-import { TIMER_MAX_MS } from '../../../../../src/lib/server/consumers/delivery/due-times.ts';
-import { range } from '../../../../../harness/support/range.ts';
 import { CachingColdLog } from '../../../../../harness/server/consumers/caching-cold-log.ts';
 import {
   ConsumerHarness,
@@ -15,6 +11,10 @@ import {
   repeat,
   settingsOf,
 } from '../../../../../harness/server/consumers/consumer-harness.ts';
+import { range } from '../../../../../harness/support/range.ts';
+import { DELAY_MS_MAX, RETRY_MAX_MS } from '../../../../../src/lib/protocol/consumers/limits.ts';
+import { computeRetryDelay } from '../../../../../src/lib/protocol/consumers/settings.ts';
+import { TIMER_MAX_MS } from '../../../../../src/lib/server/consumers/delivery/due-times.ts';
 
 const OLD_MEMBER = { kind: 'rejected', problem: 'old-member', feature: 'delays' };
 

@@ -1,8 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import {
+  ConsumerHarness,
+  consumerOf,
+  settingsOf,
+} from '../../../../../harness/server/consumers/consumer-harness.ts';
 import { deriveIdempotencyKey } from '../../../../../src/lib/server/consumers/delivery/idempotency-keys.ts';
 import { newState } from '../../../../../src/lib/server/consumers/table/table.ts';
-import { ConsumerHarness, consumerOf, settingsOf } from '../../../../../harness/server/consumers/consumer-harness.ts';
 
 const createState = (id: string) =>
   newState(

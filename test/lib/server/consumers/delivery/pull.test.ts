@@ -1,5 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import {
+  consuming,
+  type RequestHarness,
+  type TestPull,
+} from '../../../../../harness/server/consumers/request-harness.ts';
 import { OPEN_MAX } from '../../../../../src/lib/protocol/consumers/limits.ts';
 import { runCommand } from '../../../../../src/lib/server/consumers/access.ts';
 import { deleteConsumer } from '../../../../../src/lib/server/consumers/commands.ts';
@@ -10,7 +15,6 @@ import { Paused } from '../../../../../src/lib/server/consumers/search/metered-l
 import { explainStop } from '../../../../../src/lib/server/consumers/status/warnings.ts';
 import { DamagedError } from '../../../../../src/lib/server/core/log/cold-log.ts';
 import type { Prepare } from '../../../../../src/lib/server/core/rpc.ts';
-import { consuming, type RequestHarness, type TestPull } from '../../../../../harness/server/consumers/request-harness.ts';
 
 const NOTHING = { expired: [], superseded: [], skipped: 0, isStopped: false };
 const LONG = { deadline: 99_000 };

@@ -3,14 +3,18 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
+import {
+  ConsumerHarness,
+  consumerOf,
+  repeat,
+} from '../../../../../harness/server/consumers/consumer-harness.ts';
+import { consuming } from '../../../../../harness/server/consumers/request-harness.ts';
+import { range } from '../../../../../harness/support/range.ts';
 import { RATE_KEYS_MAX, RATE_MAX } from '../../../../../src/lib/protocol/consumers/limits.ts';
 import {
   PRUNE_INTERVAL_MS,
   SLACK_MS,
 } from '../../../../../src/lib/server/consumers/delivery/rate-limits.ts';
-import { range } from '../../../../../harness/support/range.ts';
-import { ConsumerHarness, consumerOf, repeat } from '../../../../../harness/server/consumers/consumer-harness.ts';
-import { consuming } from '../../../../../harness/server/consumers/request-harness.ts';
 
 /** With 60 per minute: when the delivery after one at time 0 is due. */
 const SECOND_MS = 1000 - SLACK_MS;

@@ -1,6 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
+  ConsumerHarness,
+  consumerOf,
+  repeat,
+} from '../../../../../harness/server/consumers/consumer-harness.ts';
+import {
   BACKLOG_MAX,
   TABLE_PAUSED_TAGS_LENGTH_MAX,
 } from '../../../../../src/lib/protocol/consumers/limits.ts';
@@ -12,7 +17,6 @@ import {
   encodeTable,
   PLAIN_JSON,
 } from '../../../../../src/lib/server/wire/table-bytes.ts';
-import { ConsumerHarness, consumerOf, repeat } from '../../../../../harness/server/consumers/consumer-harness.ts';
 
 const A = [['a']];
 const EITHER = [['a'], ['b']];

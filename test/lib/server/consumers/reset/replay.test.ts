@@ -1,5 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { CachingColdLog } from '../../../../../harness/server/consumers/caching-cold-log.ts';
+import {
+  ConsumerHarness,
+  consumerOf,
+  NO_SETTLEMENT,
+  repeat,
+} from '../../../../../harness/server/consumers/consumer-harness.ts';
 import { BACKLOG_MAX, OPEN_MAX } from '../../../../../src/lib/protocol/consumers/limits.ts';
 import { deriveIdempotencyKey } from '../../../../../src/lib/server/consumers/delivery/idempotency-keys.ts';
 import { beginPreview } from '../../../../../src/lib/server/consumers/reset/preview.ts';
@@ -9,8 +16,6 @@ import {
   MeteredLog,
   Paused,
 } from '../../../../../src/lib/server/consumers/search/metered-log.ts';
-import { CachingColdLog } from '../../../../../harness/server/consumers/caching-cold-log.ts';
-import { ConsumerHarness, consumerOf, NO_SETTLEMENT, repeat } from '../../../../../harness/server/consumers/consumer-harness.ts';
 
 const BY_KEY = { orderBy: 'k:' };
 const DAY_MS = 86_400_000;

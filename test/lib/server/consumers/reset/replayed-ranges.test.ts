@@ -1,6 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
+  type ConsumerHarness,
+  consumerOf,
+} from '../../../../../harness/server/consumers/consumer-harness.ts';
+import { range } from '../../../../../harness/support/range.ts';
+import {
   deriveIdempotencyKey,
   parseSeqOfKey,
 } from '../../../../../src/lib/server/consumers/delivery/idempotency-keys.ts';
@@ -8,8 +13,6 @@ import {
   isInReplayedRange,
   REPLAYED_RANGES_MAX,
 } from '../../../../../src/lib/server/consumers/reset/replayed-ranges.ts';
-import { range } from '../../../../../harness/support/range.ts';
-import { type ConsumerHarness, consumerOf } from '../../../../../harness/server/consumers/consumer-harness.ts';
 
 const BY_KEY = { orderBy: 'k:' };
 

@@ -2,6 +2,17 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import {
+  ConsumerHarness,
+  consumerOf,
+  NO_SETTLEMENT,
+  repeat,
+  seqsOf,
+} from '../../../../../harness/server/consumers/consumer-harness.ts';
+import {
+  consuming,
+  type RequestHarness,
+} from '../../../../../harness/server/consumers/request-harness.ts';
 import { BACKLOG_MAX, TABLE_OPEN_MAX } from '../../../../../src/lib/protocol/consumers/limits.ts';
 import { runCommand } from '../../../../../src/lib/server/consumers/access.ts';
 import { resetConsumer, setPaused } from '../../../../../src/lib/server/consumers/commands.ts';
@@ -10,8 +21,6 @@ import { deriveIdempotencyKey } from '../../../../../src/lib/server/consumers/de
 import type { PullWait } from '../../../../../src/lib/server/consumers/delivery/pull.ts';
 import { beginPreview } from '../../../../../src/lib/server/consumers/reset/preview.ts';
 import { RESETS_KEPT, resolveTarget } from '../../../../../src/lib/server/consumers/reset/reset.ts';
-import { ConsumerHarness, consumerOf, NO_SETTLEMENT, repeat, seqsOf } from '../../../../../harness/server/consumers/consumer-harness.ts';
-import { consuming, type RequestHarness } from '../../../../../harness/server/consumers/request-harness.ts';
 
 const OLDER = ['tags', 'consumers', 'epoch-keys'];
 

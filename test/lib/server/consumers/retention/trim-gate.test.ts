@@ -2,14 +2,20 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import {
+  consumerOf,
+  ManualStore,
+  repeat,
+  settingsOf,
+  tableOf,
+} from '../../../../../harness/server/consumers/consumer-harness.ts';
+import { ballotOf } from '../../../../../harness/server/core/fixtures.ts';
+import { MasterHarness, NEVER } from '../../../../../harness/server/core/master-harness.ts';
 import { getCoordinator } from '../../../../../src/lib/server/consumers/coordinator.ts';
 import { CHECKPOINT_INTERVAL_MS } from '../../../../../src/lib/server/consumers/retention/trim-gate.ts';
 import { WORK_MAX } from '../../../../../src/lib/server/consumers/search/metered-log.ts';
 import { ConsumerTable } from '../../../../../src/lib/server/consumers/table/table.ts';
 import { NO_VERSION } from '../../../../../src/lib/server/core/side-table.ts';
-import { ballotOf } from '../../../../../harness/server/core/fixtures.ts';
-import { MasterHarness, NEVER } from '../../../../../harness/server/core/master-harness.ts';
-import { consumerOf, ManualStore, repeat, settingsOf, tableOf } from '../../../../../harness/server/consumers/consumer-harness.ts';
 
 const HOLD = { holdRetention: true };
 

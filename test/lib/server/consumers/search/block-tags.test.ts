@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { CachingColdLog } from '../../../../../harness/server/consumers/caching-cold-log.ts';
+import { ConsumerHarness } from '../../../../../harness/server/consumers/consumer-harness.ts';
 import { TagFilter } from '../../../../../src/lib/protocol/tags/tags.ts';
 import { BlockTags } from '../../../../../src/lib/server/consumers/search/block-tags.ts';
 import { KeyFilter } from '../../../../../src/lib/server/consumers/search/key-filter.ts';
-import { CachingColdLog } from '../../../../../harness/server/consumers/caching-cold-log.ts';
-import { ConsumerHarness } from '../../../../../harness/server/consumers/consumer-harness.ts';
 
 const BLOCK = ['k:a,q', 'k:a', 'k:b,q', 'k:a,q', 'k:b,k:a,q', 'k:a,q'];
 const FILTER = new KeyFilter('k:a', 'k:', new TagFilter([['q']]));

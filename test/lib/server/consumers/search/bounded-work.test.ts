@@ -2,6 +2,13 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { CachingColdLog } from '../../../../../harness/server/consumers/caching-cold-log.ts';
+import {
+  ConsumerHarness,
+  consumerOf,
+  repeat,
+  seqsOf,
+} from '../../../../../harness/server/consumers/consumer-harness.ts';
 import { BACKLOG_MAX } from '../../../../../src/lib/protocol/consumers/limits.ts';
 import type { ConsumerSettings } from '../../../../../src/lib/protocol/consumers/settings.ts';
 import {
@@ -16,8 +23,6 @@ import {
   STEPS_MAX,
 } from '../../../../../src/lib/server/consumers/search/metered-log.ts';
 import { DamagedError } from '../../../../../src/lib/server/core/log/cold-log.ts';
-import { CachingColdLog } from '../../../../../harness/server/consumers/caching-cold-log.ts';
-import { ConsumerHarness, consumerOf, repeat, seqsOf } from '../../../../../harness/server/consumers/consumer-harness.ts';
 
 const BLOCK = 10;
 const BLOCKS = 300;

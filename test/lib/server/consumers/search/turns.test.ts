@@ -2,6 +2,14 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { CachingColdLog } from '../../../../../harness/server/consumers/caching-cold-log.ts';
+import {
+  ConsumerHarness,
+  consumerOf,
+  type Delivery,
+  repeat,
+  seqsOf,
+} from '../../../../../harness/server/consumers/consumer-harness.ts';
 import {
   TURN_KEYS_MAX,
   TURN_RELEASES_MAX,
@@ -10,8 +18,6 @@ import type { ConsumerSettings } from '../../../../../src/lib/protocol/consumers
 import { WORK_MAX } from '../../../../../src/lib/server/consumers/search/metered-log.ts';
 import { DamagedError } from '../../../../../src/lib/server/core/log/cold-log.ts';
 import { seededRandom } from '../../../../../src/lib/server/runtime/random.ts';
-import { CachingColdLog } from '../../../../../harness/server/consumers/caching-cold-log.ts';
-import { ConsumerHarness, consumerOf, type Delivery, repeat, seqsOf } from '../../../../../harness/server/consumers/consumer-harness.ts';
 
 const ORDERED = { orderBy: 'k:' };
 const SEEDS = 12;

@@ -8,13 +8,16 @@
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { CachingColdLog } from '../../../../../harness/server/consumers/caching-cold-log.ts';
+import {
+  ConsumerHarness,
+  settingsOf,
+} from '../../../../../harness/server/consumers/consumer-harness.ts';
+import { Dice, seeds } from '../../../../../harness/server/support.ts';
 import type { ConsumerSettings } from '../../../../../src/lib/protocol/consumers/settings.ts';
 import { deriveIdPrefix } from '../../../../../src/lib/server/consumers/delivery/idempotency-keys.ts';
 import { WORK_MAX } from '../../../../../src/lib/server/consumers/search/metered-log.ts';
 import type { Pending } from '../../../../../src/lib/server/consumers/status/pending.ts';
-import { Dice, seeds } from '../../../../../harness/server/support.ts';
-import { CachingColdLog } from '../../../../../harness/server/consumers/caching-cold-log.ts';
-import { ConsumerHarness, settingsOf } from '../../../../../harness/server/consumers/consumer-harness.ts';
 
 const KEYS = ['k:a', 'k:b', 'k:c'];
 const TAGS = ['', 'x', 'y', 'k:a,x', 'k:a,y', 'x,y,k:a', 'k:b,x', 'k:b,k:a,y', 'k:c', 'k:c,x'];

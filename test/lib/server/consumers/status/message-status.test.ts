@@ -2,14 +2,21 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { CachingColdLog } from '../../../../../harness/server/consumers/caching-cold-log.ts';
+import {
+  ConsumerHarness,
+  consumerOf,
+} from '../../../../../harness/server/consumers/consumer-harness.ts';
+import {
+  consuming,
+  electedWith,
+  RequestHarness,
+} from '../../../../../harness/server/consumers/request-harness.ts';
 import { MAJORITY_WAIT_MS } from '../../../../../src/lib/protocol/consumers/limits.ts';
 import { runRead } from '../../../../../src/lib/server/consumers/access.ts';
 import { MeteredLog } from '../../../../../src/lib/server/consumers/search/metered-log.ts';
 import { readMessageStatus } from '../../../../../src/lib/server/consumers/status/message-status.ts';
 import { DamagedError } from '../../../../../src/lib/server/core/log/cold-log.ts';
-import { CachingColdLog } from '../../../../../harness/server/consumers/caching-cold-log.ts';
-import { ConsumerHarness, consumerOf } from '../../../../../harness/server/consumers/consumer-harness.ts';
-import { consuming, electedWith, RequestHarness } from '../../../../../harness/server/consumers/request-harness.ts';
 
 function readState(harness: ConsumerHarness, seq: number): string {
   const status = harness.readStatus(seq);

@@ -3,6 +3,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
+  ConsumerHarness,
+  consumerOf,
+} from '../../../../../harness/server/consumers/consumer-harness.ts';
+import { SimColdLog } from '../../../../../harness/simulator/world/sim-cold-log.ts';
+import {
   beginMeasuringOldest,
   findOldestUnfinished,
 } from '../../../../../src/lib/server/consumers/status/oldest-unfinished.ts';
@@ -11,8 +16,6 @@ import {
   Retention,
   type RetentionLimits,
 } from '../../../../../src/lib/server/core/retention.ts';
-import { SimColdLog } from '../../../../../harness/simulator/world/sim-cold-log.ts';
-import { ConsumerHarness, consumerOf } from '../../../../../harness/server/consumers/consumer-harness.ts';
 
 const STEP_MS = 1000;
 const NONE = { oldestUnfinishedMs: 0, retentionUsed: 0 };

@@ -1,12 +1,15 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { CachingColdLog } from '../../../../../harness/server/consumers/caching-cold-log.ts';
+import {
+  ConsumerHarness,
+  consumerOf,
+} from '../../../../../harness/server/consumers/consumer-harness.ts';
 import {
   ERROR_LENGTH_MAX,
   IN_FLIGHT_MAX,
   TABLE_ERRORS_LENGTH_MAX,
 } from '../../../../../src/lib/protocol/consumers/limits.ts';
-import { CachingColdLog } from '../../../../../harness/server/consumers/caching-cold-log.ts';
-import { ConsumerHarness, consumerOf } from '../../../../../harness/server/consumers/consumer-harness.ts';
 
 /** The seqs 1 to 5 are snoozed, retrying, dead, in flight and ready. Two messages wait for the dead letter. */
 function createBusy(): ConsumerHarness {

@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
+  type ConsumerHarness,
+  consumerOf,
+} from '../../../../../harness/server/consumers/consumer-harness.ts';
+import {
   DEAD_MAX,
   OPEN_GUARANTEED,
   OPEN_MAX,
@@ -10,7 +14,6 @@ import {
   explainStop,
   WARNING_INTERVAL_MS,
 } from '../../../../../src/lib/server/consumers/status/warnings.ts';
-import { type ConsumerHarness, consumerOf } from '../../../../../harness/server/consumers/consumer-harness.ts';
 
 const listWarnings = ({ events }: ConsumerHarness) =>
   events.filter(({ level }) => level === 'warn');

@@ -2,12 +2,19 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import {
+  ConsumerHarness,
+  consumerOf,
+  repeat,
+} from '../../../../../harness/server/consumers/consumer-harness.ts';
+import {
+  consuming,
+  type RequestHarness,
+} from '../../../../../harness/server/consumers/request-harness.ts';
+import { SimColdLog } from '../../../../../harness/simulator/world/sim-cold-log.ts';
 import { getCoordinator } from '../../../../../src/lib/server/consumers/coordinator.ts';
 import { SLACK_MS } from '../../../../../src/lib/server/consumers/delivery/rate-limits.ts';
 import { SEARCH_TURNS_MAX } from '../../../../../src/lib/server/consumers/status/ready-lag.ts';
-import { SimColdLog } from '../../../../../harness/simulator/world/sim-cold-log.ts';
-import { ConsumerHarness, consumerOf, repeat } from '../../../../../harness/server/consumers/consumer-harness.ts';
-import { consuming, type RequestHarness } from '../../../../../harness/server/consumers/request-harness.ts';
 
 const ORDERED = { orderBy: 'k:' };
 const PER_KEY = { ...ORDERED, maxPerKeyPerMinute: 60 };

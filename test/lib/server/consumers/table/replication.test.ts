@@ -2,6 +2,25 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import {
+  journalWith,
+  ManualStore,
+  settingsOf,
+  tableOf,
+} from '../../../../../harness/server/consumers/consumer-harness.ts';
+import {
+  ballotOf,
+  frameOf,
+  replyOf,
+  requestOf,
+} from '../../../../../harness/server/core/fixtures.ts';
+import {
+  type HarnessOptions,
+  MasterHarness,
+  NEVER,
+  ROUND_MS,
+} from '../../../../../harness/server/core/master-harness.ts';
+import { NodeHarness } from '../../../../../harness/server/core/node-harness.ts';
 import type { Consumer } from '../../../../../src/lib/server/consumers/consumer.ts';
 import { getCoordinator } from '../../../../../src/lib/server/consumers/coordinator.ts';
 import { MeteredLog } from '../../../../../src/lib/server/consumers/search/metered-log.ts';
@@ -16,10 +35,6 @@ import type {
 import { WINDOW_FRAMES_MAX } from '../../../../../src/lib/server/core/replication/outgoing-stream.ts';
 import type { HeartbeatResponse } from '../../../../../src/lib/server/core/rpc.ts';
 import { type FrameResponse, Secondary } from '../../../../../src/lib/server/core/secondary.ts';
-import { ballotOf, frameOf, replyOf, requestOf } from '../../../../../harness/server/core/fixtures.ts';
-import { type HarnessOptions, MasterHarness, NEVER, ROUND_MS } from '../../../../../harness/server/core/master-harness.ts';
-import { NodeHarness } from '../../../../../harness/server/core/node-harness.ts';
-import { journalWith, ManualStore, settingsOf, tableOf } from '../../../../../harness/server/consumers/consumer-harness.ts';
 
 class TableHarness extends MasterHarness {
   /** Creates the consumer `c`, and waits for a majority. */

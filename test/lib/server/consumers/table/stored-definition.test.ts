@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { consumerOf } from '../../../../../harness/server/consumers/consumer-harness.ts';
 import {
   DEFAULT_SETTINGS,
   SETTING_NAMES,
@@ -8,7 +9,6 @@ import {
   sortFilter,
 } from '../../../../../src/lib/protocol/consumers/settings.ts';
 import { isStoredSettings } from '../../../../../src/lib/server/consumers/table/stored-definition.ts';
-import { consumerOf } from '../../../../../harness/server/consumers/consumer-harness.ts';
 
 /** Released versions reject any other settings in these formats, so a new setting needs a new feature. */
 const FORMAT_1 =

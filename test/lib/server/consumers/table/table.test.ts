@@ -3,12 +3,17 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
+  ConsumerHarness,
+  consumerOf,
+  ManualStore,
+  tableOf,
+} from '../../../../../harness/server/consumers/consumer-harness.ts';
+import { ballotOf } from '../../../../../harness/server/core/fixtures.ts';
+import {
   ConsumerTable,
   type TableDelta,
 } from '../../../../../src/lib/server/consumers/table/table.ts';
 import { compareVersions, NO_VERSION } from '../../../../../src/lib/server/core/side-table.ts';
-import { ballotOf } from '../../../../../harness/server/core/fixtures.ts';
-import { ConsumerHarness, consumerOf, ManualStore, tableOf } from '../../../../../harness/server/consumers/consumer-harness.ts';
 
 const FIRST = ballotOf('1A');
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { WriteConcernTracker } from '../../../../../src/lib/server/core/concerns/write-concern.ts';
 import { range } from '../../../../../harness/support/range.ts';
+import { WriteConcernTracker } from '../../../../../src/lib/server/core/concerns/write-concern.ts';
 
 function wait(tracker: WriteConcernTracker, seq: number, w: number, count?: number) {
   const times = { deadline: Number.POSITIVE_INFINITY, since: 0 };

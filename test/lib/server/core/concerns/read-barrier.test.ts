@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { Transcript } from '../../../../../harness/server/core/transcript.ts';
 import type { ReadConcern } from '../../../../../src/lib/protocol/reads/read-concern.ts';
 import { ReadBarrier } from '../../../../../src/lib/server/core/concerns/read-barrier.ts';
 import type { Waiter } from '../../../../../src/lib/server/core/concerns/write-concern.ts';
-import { Transcript } from '../../../../../harness/server/core/transcript.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { Dice, seeds } from '../../../../../harness/server/support.ts';
 import type { WriteConcern } from '../../../../../src/lib/protocol/appends/write-concern-value.ts';
 import { WriteConcernTracker } from '../../../../../src/lib/server/core/concerns/write-concern.ts';
-import { Dice, seeds } from '../../../../../harness/server/support.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 

@@ -1,6 +1,8 @@
 /** Which addresses a node probes, and which one it then uses for a member. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { MEMBERS, NodeHarness } from '../../../../../harness/server/core/node-harness.ts';
+import { electionConfig } from '../../../../../harness/simulator/world/config.ts';
 import {
   AddressCheck,
   locateCaller,
@@ -10,8 +12,6 @@ import type {
   Probing,
 } from '../../../../../src/lib/server/core/election/probing.ts';
 import type { HeartbeatResponse } from '../../../../../src/lib/server/core/rpc.ts';
-import { electionConfig } from '../../../../../harness/simulator/world/config.ts';
-import { MEMBERS, NodeHarness } from '../../../../../harness/server/core/node-harness.ts';
 
 const CONFIG = { ...electionConfig(['a', 'b', 'c'], MEMBERS), ownUrl: 'http://b' };
 const IP = 'http://10.0.0.9';

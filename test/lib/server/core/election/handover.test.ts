@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { NodeHarness } from '../../../../../harness/server/core/node-harness.ts';
 import {
   Handover,
   type HandoverEnd,
 } from '../../../../../src/lib/server/core/election/handover.ts';
 import type { Master } from '../../../../../src/lib/server/core/master.ts';
-import { NodeHarness } from '../../../../../harness/server/core/node-harness.ts';
 
 const NEW = { id: 'b', url: 'http://b', epoch: 3 };
 

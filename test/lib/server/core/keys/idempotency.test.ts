@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { withoutMemory } from '../../../../../harness/server/core/log/out-of-memory.ts';
+import { Dice, seeds } from '../../../../../harness/server/support.ts';
 import {
   isIdempotencyKey,
   KEY_LENGTH_MAX,
@@ -7,8 +9,6 @@ import {
 } from '../../../../../src/lib/protocol/appends/key-rules.ts';
 import { halfSipHash } from '../../../../../src/lib/protocol/encoding/half-sip-hash.ts';
 import { KeyIndex } from '../../../../../src/lib/server/core/keys/idempotency.ts';
-import { Dice, seeds } from '../../../../../harness/server/support.ts';
-import { withoutMemory } from '../../../../../harness/server/core/log/out-of-memory.ts';
 
 describe('isIdempotencyKey', () => {
   it('accepts 1 to 255 printable ASCII characters', () => {

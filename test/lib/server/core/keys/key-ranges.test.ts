@@ -1,6 +1,8 @@
 /** UUID keys that count up are stored as ranges, and every lookup stays exact. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { withoutMemory } from '../../../../../harness/server/core/log/out-of-memory.ts';
+import { Dice, seeds } from '../../../../../harness/server/support.ts';
 import { bytesOfKey } from '../../../../../src/lib/protocol/appends/key-rules.ts';
 import { halfSipHash } from '../../../../../src/lib/protocol/encoding/half-sip-hash.ts';
 import {
@@ -8,8 +10,6 @@ import {
   type KeyedRun,
   KeyIndex,
 } from '../../../../../src/lib/server/core/keys/idempotency.ts';
-import { Dice, seeds } from '../../../../../harness/server/support.ts';
-import { withoutMemory } from '../../../../../harness/server/core/log/out-of-memory.ts';
 
 const hex = (value: number) => value.toString(16).padStart(8, '0');
 const uuid = (client: number, counter: number) =>

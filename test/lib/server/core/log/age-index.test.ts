@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { AgeIndex, SAMPLES_MAX } from '../../../../../src/lib/server/core/log/age-index.ts';
 import { Dice, seeds } from '../../../../../harness/server/support.ts';
+import { AgeIndex, SAMPLES_MAX } from '../../../../../src/lib/server/core/log/age-index.ts';
 
 describe('Ages', () => {
   it('returns the log length at a given time, and the time of a seq', () => {

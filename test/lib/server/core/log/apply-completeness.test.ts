@@ -1,7 +1,10 @@
 /** How applying frames makes a node complete and advances its commit index. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { ApplierHarness, type ApplyOptions } from '../../../../../harness/server/core/log/applier-harness.ts';
+import {
+  ApplierHarness,
+  type ApplyOptions,
+} from '../../../../../harness/server/core/log/applier-harness.ts';
 
 describe('Applier: becoming complete', () => {
   const complete = ({ replica }: ApplierHarness) => replica.isComplete;

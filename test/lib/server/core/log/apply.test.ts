@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { BUFFERED_MESSAGES_MAX } from '../../../../../src/lib/server/core/log/hold-back.ts';
+import {
+  ApplierHarness,
+  type ApplyOptions,
+} from '../../../../../harness/server/core/log/applier-harness.ts';
 import { Dice, seeds } from '../../../../../harness/server/support.ts';
-import { ApplierHarness, type ApplyOptions } from '../../../../../harness/server/core/log/applier-harness.ts';
+import { BUFFERED_MESSAGES_MAX } from '../../../../../src/lib/server/core/log/hold-back.ts';
 
 /** The log has abc from 1A and d from 2B; f from 2B is buffered. */
 function sampleNode(): ApplierHarness {

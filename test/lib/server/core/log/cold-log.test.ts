@@ -1,17 +1,17 @@
 /** A replica whose older entries and keys are read through a `ColdLog`. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { ApplierHarness } from '../../../../../harness/server/core/log/applier-harness.ts';
+import { ManualDisk } from '../../../../../harness/server/core/log/manual-disk.ts';
+import { SealingDisk } from '../../../../../harness/server/core/log/sealing-disk.ts';
+import { messagesOf } from '../../../../../harness/server/support.ts';
+import { range } from '../../../../../harness/support/range.ts';
 import { bytesOfKey } from '../../../../../src/lib/protocol/appends/key-rules.ts';
 import { DamagedError, unlessDamaged } from '../../../../../src/lib/server/core/log/cold-log.ts';
 import { Log } from '../../../../../src/lib/server/core/log/log.ts';
 import { packMessages } from '../../../../../src/lib/server/core/log/messages.ts';
 import { Replica } from '../../../../../src/lib/server/core/log/replica.ts';
 import { seededRandom } from '../../../../../src/lib/server/runtime/random.ts';
-import { range } from '../../../../../harness/support/range.ts';
-import { messagesOf } from '../../../../../harness/server/support.ts';
-import { ApplierHarness } from '../../../../../harness/server/core/log/applier-harness.ts';
-import { ManualDisk } from '../../../../../harness/server/core/log/manual-disk.ts';
-import { SealingDisk } from '../../../../../harness/server/core/log/sealing-disk.ts';
 
 const BALLOT = { epoch: 1, writer: 'W' };
 /** What a message of one letter counts: the letter, its quotes, a comma and its end offset. */

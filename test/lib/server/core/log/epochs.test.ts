@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { Dice, seeds } from '../../../../../harness/server/support.ts';
 import { ballotsCompatible } from '../../../../../src/lib/server/core/ballot.ts';
 import {
   type EpochStart,
@@ -10,7 +11,6 @@ import {
   startsOfEpoch,
   startsWithin,
 } from '../../../../../src/lib/server/core/log/epochs.ts';
-import { Dice, seeds } from '../../../../../harness/server/support.ts';
 
 describe('an epoch list', () => {
   it('matches a linear search, on 10,000 random lists', () => {

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { Dice, seeds } from '../../../../../harness/server/support.ts';
 import {
   BUFFERED_BYTES_MAX,
   BUFFERED_MESSAGES_MAX,
   type BufferedMessage,
   HoldBack,
 } from '../../../../../src/lib/server/core/log/hold-back.ts';
-import { Dice, seeds } from '../../../../../harness/server/support.ts';
 
 describe('HoldBack', () => {
   it('stores a copy, unaffected by later changes to the input bytes', () => {

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { epochsOf } from '../../../../../harness/server/core/fixtures.ts';
+import { Dice, seeds } from '../../../../../harness/server/support.ts';
 import type { EpochStart } from '../../../../../src/lib/server/core/log/epochs.ts';
 import {
   type ComparedLog,
@@ -7,8 +9,6 @@ import {
   type LogPosition,
   type NameDigests,
 } from '../../../../../src/lib/server/core/log/log-position.ts';
-import { Dice, seeds } from '../../../../../harness/server/support.ts';
-import { epochsOf } from '../../../../../harness/server/core/fixtures.ts';
 
 const DIGESTS: NameDigests = { log: (name) => `#${name}`, writer: (name) => name && `#${name}` };
 

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { withoutMemory } from '../../../../../harness/server/core/log/out-of-memory.ts';
+import { Dice, messagesOf, seeds, textOf } from '../../../../../harness/server/support.ts';
 import { CHUNK_BYTES } from '../../../../../src/lib/server/core/log/chunk.ts';
 import type { EpochStart } from '../../../../../src/lib/server/core/log/epochs.ts';
 import { Log } from '../../../../../src/lib/server/core/log/log.ts';
 import { packMessages } from '../../../../../src/lib/server/core/log/messages.ts';
-import { Dice, messagesOf, seeds, textOf } from '../../../../../harness/server/support.ts';
-import { withoutMemory } from '../../../../../harness/server/core/log/out-of-memory.ts';
 
 const ONE = { epoch: 1, writer: '' };
 const TWO = { epoch: 2, writer: '' };

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { Dice, seeds, textOf } from '../../../../../harness/server/support.ts';
 import {
   expandTimes,
   messageText,
@@ -7,7 +8,6 @@ import {
   sameBytes,
   sliceMessages,
 } from '../../../../../src/lib/server/core/log/messages.ts';
-import { Dice, seeds, textOf } from '../../../../../harness/server/support.ts';
 
 describe('packMessages and sliceMessages', () => {
   it('match encoding each message separately, for any slice', () => {

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { ManualDisk } from '../../../../../harness/server/core/log/manual-disk.ts';
+import { withoutMemory } from '../../../../../harness/server/core/log/out-of-memory.ts';
+import { messagesOf } from '../../../../../harness/server/support.ts';
 import { NO_BALLOT } from '../../../../../src/lib/server/core/ballot.ts';
 import { MEMORY } from '../../../../../src/lib/server/core/log/journal.ts';
 import { packMessages } from '../../../../../src/lib/server/core/log/messages.ts';
 import { Replica } from '../../../../../src/lib/server/core/log/replica.ts';
 import { Role } from '../../../../../src/lib/server/core/role.ts';
-import { messagesOf } from '../../../../../harness/server/support.ts';
-import { ManualDisk } from '../../../../../harness/server/core/log/manual-disk.ts';
-import { withoutMemory } from '../../../../../harness/server/core/log/out-of-memory.ts';
 
 const A1 = { epoch: 1, writer: 'A' };
 const B2 = { epoch: 2, writer: 'B' };

@@ -2,14 +2,14 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { SealingDisk } from '../../../../../harness/server/core/log/sealing-disk.ts';
+import { NodeHarness } from '../../../../../harness/server/core/node-harness.ts';
 import { ConsumerReplica } from '../../../../../src/lib/server/consumers/table/replica.ts';
 import { packMessages } from '../../../../../src/lib/server/core/log/messages.ts';
 import {
   SEAL_INTERVAL_MS,
   SEGMENT_SPAN_MS_MIN,
 } from '../../../../../src/lib/server/core/log/seal-schedule.ts';
-import { NodeHarness } from '../../../../../harness/server/core/node-harness.ts';
-import { SealingDisk } from '../../../../../harness/server/core/log/sealing-disk.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 const HOUR_MS = 3_600_000;

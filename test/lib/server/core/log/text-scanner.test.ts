@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { NO_TEXT, TextScanner } from '../../../../../src/lib/server/core/log/text-scanner.ts';
 import { Dice, seeds } from '../../../../../harness/server/support.ts';
+import { NO_TEXT, TextScanner } from '../../../../../src/lib/server/core/log/text-scanner.ts';
 
 /**
  * The end of `text`, relative to its own start, when it is scanned at offset `before` of a buffer.

@@ -2,13 +2,13 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { getCoordinator } from '../../../../../src/lib/server/consumers/coordinator.ts';
-import type { TableSnapshot } from '../../../../../src/lib/server/consumers/table/table.ts';
-import type { HeartbeatResponse } from '../../../../../src/lib/server/core/rpc.ts';
 import { settingsOf, tableOf } from '../../../../../harness/server/consumers/consumer-harness.ts';
 import { replyOf } from '../../../../../harness/server/core/fixtures.ts';
 import { NodeHarness } from '../../../../../harness/server/core/node-harness.ts';
 import { RecoveryHarness } from '../../../../../harness/server/core/recovery/recovery-harness.ts';
+import { getCoordinator } from '../../../../../src/lib/server/consumers/coordinator.ts';
+import type { TableSnapshot } from '../../../../../src/lib/server/consumers/table/table.ts';
+import type { HeartbeatResponse } from '../../../../../src/lib/server/core/rpc.ts';
 
 const YIELDS = 'this node has trimmed messages that a consumer holds; s0 has them';
 

@@ -4,8 +4,12 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import {
+  missing,
+  RecoveryHarness,
+  tooFew,
+} from '../../../../../harness/server/core/recovery/recovery-harness.ts';
 import type { Frame } from '../../../../../src/lib/server/core/rpc.ts';
-import { missing, RecoveryHarness, tooFew } from '../../../../../harness/server/core/recovery/recovery-harness.ts';
 
 describe('Recovery: a poll', () => {
   it('counts a node as complete only if it reports so, including this node', () => {

@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { ballotOf } from '../../../../../harness/server/core/fixtures.ts';
+import {
+  missing,
+  RecoveryHarness,
+} from '../../../../../harness/server/core/recovery/recovery-harness.ts';
 import { EPOCH_MAX } from '../../../../../src/lib/server/core/ballot.ts';
 import { BUFFERED_MESSAGES_MAX } from '../../../../../src/lib/server/core/log/hold-back.ts';
 import type { PrepareReply } from '../../../../../src/lib/server/core/rpc.ts';
-import { ballotOf } from '../../../../../harness/server/core/fixtures.ts';
-import { missing, RecoveryHarness } from '../../../../../harness/server/core/recovery/recovery-harness.ts';
 
 describe('Recovery: when no secondary has a log', () => {
   const steps: [own: boolean, steps: string[]][] = [

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import {
+  type HarnessOptions,
+  MasterHarness,
+} from '../../../../../harness/server/core/master-harness.ts';
 import { LINGER, lingerMs } from '../../../../../src/lib/server/core/replication/linger.ts';
-import { type HarnessOptions, MasterHarness } from '../../../../../harness/server/core/master-harness.ts';
 
 const { awaitedMs, unawaitedMs } = LINGER;
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { Dice, seeds } from '../../../../../harness/server/support.ts';
 import {
   Progress,
   type ProgressAtSend,
 } from '../../../../../src/lib/server/core/replication/progress.ts';
-import { Dice, seeds } from '../../../../../harness/server/support.ts';
 
 /** The length of the master's log. */
 const OWN_LENGTH = 7;

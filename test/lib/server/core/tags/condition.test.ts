@@ -1,6 +1,15 @@
 /** The condition `unless`, and how masters and members handle tags and nodes without them. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { frameOf } from '../../../../../harness/server/core/fixtures.ts';
+import { ApplierHarness } from '../../../../../harness/server/core/log/applier-harness.ts';
+import {
+  MasterHarness,
+  NEVER,
+  ROUND_MS,
+} from '../../../../../harness/server/core/master-harness.ts';
+import { NodeHarness } from '../../../../../harness/server/core/node-harness.ts';
+import { filterOf, tagged, WRITER } from '../../../../../harness/server/core/tags/support.ts';
 import type { AppendRequest } from '../../../../../src/lib/server/core/appends.ts';
 import { Log } from '../../../../../src/lib/server/core/log/log.ts';
 import type { Master } from '../../../../../src/lib/server/core/master.ts';
@@ -9,11 +18,6 @@ import {
   Condition,
   mayConflictWithin,
 } from '../../../../../src/lib/server/core/tags/condition.ts';
-import { frameOf } from '../../../../../harness/server/core/fixtures.ts';
-import { ApplierHarness } from '../../../../../harness/server/core/log/applier-harness.ts';
-import { MasterHarness, NEVER, ROUND_MS } from '../../../../../harness/server/core/master-harness.ts';
-import { NodeHarness } from '../../../../../harness/server/core/node-harness.ts';
-import { filterOf, tagged, WRITER } from '../../../../../harness/server/core/tags/support.ts';
 
 const unless = (tags: string | null, after: After = null) =>
   new Condition(tags === null ? null : filterOf(tags), after);

@@ -2,6 +2,15 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import {
+  filterOf,
+  naiveMatches,
+  searchAll,
+  tagged,
+  WRITER,
+} from '../../../../../harness/server/core/tags/support.ts';
+import { Dice, seeds } from '../../../../../harness/server/support.ts';
+import { range } from '../../../../../harness/support/range.ts';
 import { Log, measureMessages } from '../../../../../src/lib/server/core/log/log.ts';
 import {
   joinMessages,
@@ -11,9 +20,6 @@ import {
 import { CHUNK_TAGS_MAX } from '../../../../../src/lib/server/core/tags/chunk-tags.ts';
 import { Condition } from '../../../../../src/lib/server/core/tags/condition.ts';
 import { TagSearch } from '../../../../../src/lib/server/core/tags/tag-search.ts';
-import { range } from '../../../../../harness/support/range.ts';
-import { Dice, seeds } from '../../../../../harness/server/support.ts';
-import { filterOf, naiveMatches, searchAll, tagged, WRITER } from '../../../../../harness/server/core/tags/support.ts';
 
 const TAGS = ['a', 'b', 'c', 'ab', 'é', '漢😀', 'x'.repeat(255)];
 

@@ -1,13 +1,13 @@
 /** Which appends wake an idle filtered reader, and how far it has scanned by then. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { SealingDisk } from '../../../../../harness/server/core/log/sealing-disk.ts';
+import { filterOf, tagged, WRITER } from '../../../../../harness/server/core/tags/support.ts';
 import { TailCursor } from '../../../../../src/lib/server/core/concerns/tail-cursor.ts';
 import { DamagedError } from '../../../../../src/lib/server/core/log/cold-log.ts';
 import { Log } from '../../../../../src/lib/server/core/log/log.ts';
 import { Replica } from '../../../../../src/lib/server/core/log/replica.ts';
 import { TagWatch, WATCHED_BLOCKS_MAX } from '../../../../../src/lib/server/core/tags/tag-watch.ts';
-import { SealingDisk } from '../../../../../harness/server/core/log/sealing-disk.ts';
-import { filterOf, tagged, WRITER } from '../../../../../harness/server/core/tags/support.ts';
 
 class Watched {
   readonly log = new Log();

@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
+import { serve } from '../../../../../harness/server/api/serve.ts';
+import { openRaw } from '../../../../../harness/support/http/raw.ts';
+import { waitFor } from '../../../../../harness/support/wait.ts';
 import type { NodePort } from '../../../../../src/lib/server/api/ports.ts';
 import { awaitVisible } from '../../../../../src/lib/server/api/read/visibility.ts';
 import { whenClosed } from '../../../../../src/lib/server/http/inbound/closed.ts';
 import { JSON_ONLY, route } from '../../../../../src/lib/server/http/inbound/server.ts';
-import { openRaw } from '../../../../../harness/support/http/raw.ts';
-import { waitFor } from '../../../../../harness/support/wait.ts';
-import { serve } from '../../../../../harness/server/api/serve.ts';
 
 /** The response to the last of `count` requests on one connection, which has closed. */
 async function abandon(t: TestContext, count: number): Promise<ServerResponse> {

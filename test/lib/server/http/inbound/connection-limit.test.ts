@@ -6,6 +6,10 @@ import { connect } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
 import { connect as connectTls } from 'node:tls';
 import { promisify } from 'node:util';
+import { listen } from '../../../../../harness/server/http/listen.ts';
+import { Authority } from '../../../../../harness/support/http/certificates.ts';
+import { openRaw, type RawConnection } from '../../../../../harness/support/http/raw.ts';
+import { waitFor } from '../../../../../harness/support/wait.ts';
 import {
   REPORT_INTERVAL_MS,
   SPARE_CONNECTIONS,
@@ -18,10 +22,6 @@ import {
   route,
 } from '../../../../../src/lib/server/http/inbound/server.ts';
 import { Logger } from '../../../../../src/lib/server/runtime/logging/logger.ts';
-import { Authority } from '../../../../../harness/support/http/certificates.ts';
-import { openRaw, type RawConnection } from '../../../../../harness/support/http/raw.ts';
-import { waitFor } from '../../../../../harness/support/wait.ts';
-import { listen } from '../../../../../harness/server/http/listen.ts';
 
 const respond: Route['handle'] = ({ res }) => sendJson(res, 200, '"done"');
 const ROUTES = [

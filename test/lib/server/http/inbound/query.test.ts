@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { serve } from '../../../../../harness/server/api/serve.ts';
 import { HttpProblem } from '../../../../../src/lib/protocol/problems.ts';
 import {
   parsePosition,
@@ -9,7 +10,6 @@ import {
 } from '../../../../../src/lib/server/http/inbound/query.ts';
 import { sendJson } from '../../../../../src/lib/server/http/inbound/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../../../../../src/lib/server/http/inbound/server.ts';
-import { serve } from '../../../../../harness/server/api/serve.ts';
 
 describe('the router', () => {
   const echo = route('GET', '/', 'open', JSON_ONLY, ({ res, queryValues }) =>

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { problemsOf } from '../../../../../harness/server/runtime/config/problems.ts';
 import {
   readMasterConfig,
   readSecondaryConfig,
 } from '../../../../../src/lib/server/runtime/config/config.ts';
 import type { Environment } from '../../../../../src/lib/server/runtime/config/env-parser.ts';
-import { problemsOf } from '../../../../../harness/server/runtime/config/problems.ts';
 
 const master = (env: Environment) => readMasterConfig(env, false);
 const secondary = (env: Environment) => readSecondaryConfig(env, false);

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { problemsOf } from '../../../../../harness/server/runtime/config/problems.ts';
 import type { Environment } from '../../../../../src/lib/server/runtime/config/env-parser.ts';
 import {
   isMember,
   readMemberConfig,
 } from '../../../../../src/lib/server/runtime/config/member-config.ts';
-import { problemsOf } from '../../../../../harness/server/runtime/config/problems.ts';
 
 const LIST = 'a=http://a:8080,b=http://b:8081,c=http://c:8082';
 const GOOD = { MEMBERS: LIST, NODE_ID: 'b', DATA_DIR: '/data' };

@@ -7,12 +7,12 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { newDirectory } from '../../../../../harness/support/directory.ts';
 import { EnvParser } from '../../../../../src/lib/server/runtime/config/env-parser.ts';
 import {
   readDataDirectory,
   readFilePath,
 } from '../../../../../src/lib/server/runtime/config/paths.ts';
-import { newDirectory } from '../../../../../harness/support/directory.ts';
 
 /** Parses `DATA_DIR` in an environment that also sets `HOME` and `BASE`. */
 function read(DATA_DIR: string, HOME = '/home/me') {

@@ -3,6 +3,7 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { problemsOf } from '../../../../../harness/server/runtime/config/problems.ts';
 import {
   readMasterConfig,
   readSecondaryConfig,
@@ -16,7 +17,6 @@ import {
   SETTINGS,
   type SettingName,
 } from '../../../../../src/lib/server/runtime/config/settings.ts';
-import { problemsOf } from '../../../../../harness/server/runtime/config/problems.ts';
 
 /** Invalid as an address, name, path, number, keyword, URL or token. */
 const INVALID = 'a /\u0007b';

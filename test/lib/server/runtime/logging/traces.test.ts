@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { TRACES_MAX, Traces } from '../../../../../src/lib/server/runtime/logging/traces.ts';
 import { Dice, seeds } from '../../../../../harness/server/support.ts';
+import { TRACES_MAX, Traces } from '../../../../../src/lib/server/runtime/logging/traces.ts';
 
 describe('Traces', () => {
   it('returns the same traces for a range as a filtered list', () => {

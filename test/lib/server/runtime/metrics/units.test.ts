@@ -2,6 +2,25 @@
 import assert from 'node:assert/strict';
 import { createHistogram } from 'node:perf_hooks';
 import { describe, it, type TestContext } from 'node:test';
+import {
+  type Range,
+  scrape,
+  selectValue,
+} from '../../../../../harness/monitoring/metric-checks.ts';
+import { NodeHarness } from '../../../../../harness/server/core/node-harness.ts';
+import { quickDisk } from '../../../../../harness/server/storage/sealed-support.ts';
+import { append, using } from '../../../../../harness/server/storage/support.ts';
+import { newDirectory } from '../../../../../harness/support/directory.ts';
+import {
+  health,
+  mustAppend,
+  request,
+  setFaults,
+  waitForLength,
+} from '../../../../../harness/support/http/client.ts';
+import { ConsumerAt } from '../../../../../harness/support/http/consumers.ts';
+import { kill, startCluster, startRecovered } from '../../../../../harness/support/nodes/local.ts';
+import { waitFor } from '../../../../../harness/support/wait.ts';
 import { DiskGauge } from '../../../../../src/lib/server/runtime/disk/disk-gauge.ts';
 import {
   PAUSE_MIN_MS,
@@ -19,21 +38,6 @@ import {
   type NodeView,
   renderMetrics,
 } from '../../../../../src/lib/server/runtime/metrics/metrics.ts';
-import { type Range, scrape, selectValue } from '../../../../../harness/monitoring/metric-checks.ts';
-import { newDirectory } from '../../../../../harness/support/directory.ts';
-import {
-  health,
-  mustAppend,
-  request,
-  setFaults,
-  waitForLength,
-} from '../../../../../harness/support/http/client.ts';
-import { ConsumerAt } from '../../../../../harness/support/http/consumers.ts';
-import { kill, startCluster, startRecovered } from '../../../../../harness/support/nodes/local.ts';
-import { waitFor } from '../../../../../harness/support/wait.ts';
-import { NodeHarness } from '../../../../../harness/server/core/node-harness.ts';
-import { quickDisk } from '../../../../../harness/server/storage/sealed-support.ts';
-import { append, using } from '../../../../../harness/server/storage/support.ts';
 
 /** The last words, before any `_total`, of metrics without a unit. Any other metric needs a case. */
 const UNITLESS_WORDS = [

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { waitFor } from '../../../../../harness/support/wait.ts';
 import { ConsumerReplica } from '../../../../../src/lib/server/consumers/table/replica.ts';
 import {
   memoryBudget,
@@ -16,7 +17,6 @@ import {
   readMemoryLimit,
 } from '../../../../../src/lib/server/runtime/process/memory-limit.ts';
 import { buildRole, parseConfig } from '../../../../../src/lib/server/runtime/start.ts';
-import { waitFor } from '../../../../../harness/support/wait.ts';
 
 const MIB = 2 ** 20;
 

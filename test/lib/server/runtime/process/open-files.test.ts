@@ -4,11 +4,11 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
+import { newDirectory } from '../../../../../harness/support/directory.ts';
 import {
   computeConnectionsMax,
   readOpenFilesMax,
 } from '../../../../../src/lib/server/runtime/process/open-files.ts';
-import { newDirectory } from '../../../../../harness/support/directory.ts';
 
 const UNLIMITED = Number.POSITIVE_INFINITY;
 
