@@ -18,7 +18,7 @@ it('the changelog or the upgrade guide mentions every difference that a user can
   const changes = [
     'CHANGELOG.md',
     'docs/operate/upgrading.md',
-    'docs/operate/upgrading-early-builds.md',
+    'docs/operate/upgrading-older-releases.md',
   ]
     .map(textOf)
     .join('\n')

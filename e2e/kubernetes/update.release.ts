@@ -26,7 +26,7 @@ function builtBy(release: string, folder: string): Resource[] {
 
 /** The remaining arguments of the documented command that starts with `prefix`. */
 function documentedArgs(prefix: string): string[] {
-  const lines = fs.readFileSync('docs/operate/upgrading-early-builds.md', 'utf8').split('\n');
+  const lines = fs.readFileSync('docs/operate/upgrading-older-releases.md', 'utf8').split('\n');
   const line = lines.find((text) => text.trim().startsWith(prefix));
   assert(line, prefix);
   return line.trim().slice(prefix.length).trim().split(/[ =,]/);

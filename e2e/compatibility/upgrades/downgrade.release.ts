@@ -32,7 +32,7 @@ const skip = missingHistory || (lacksTools && 'needs curl and jq');
 
 /** Runs the commands of a numbered step, and resolves with their output. */
 function runStep(t: TestContext, step: number, node: Member, name = ''): Promise<string> {
-  const page = textOf('docs/operate/upgrading-early-builds.md');
+  const page = textOf('docs/operate/upgrading-older-releases.md');
   const section = page.split('### Downgrade to 0.3.0')[1];
   const commands = section?.split(/^\d\. /m)[step]?.match(/```sh\n([^`]+)```/)?.[1];
   assert(commands, `step ${step} has no commands`);

@@ -121,10 +121,10 @@ async function upgrade(member: Member): Promise<void> {
   await ready(member);
 }
 
-/** Converts a data directory for the earlier release, with the command from docs/operate/upgrading-early-builds.md. */
+/** Converts a data directory for the earlier release, with the command from docs/operate/upgrading-older-releases.md. */
 function downgradeData(directory: string): void {
   const [command = ''] =
-    /sed -i .*/.exec(readFileSync('docs/operate/upgrading-early-builds.md', 'utf8')) ?? [];
+    /sed -i .*/.exec(readFileSync('docs/operate/upgrading-older-releases.md', 'utf8')) ?? [];
   assert(command.includes('data/s1'));
   execFileSync('sh', ['-c', command.replace('data/s1', directory)]);
 }
