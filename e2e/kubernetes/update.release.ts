@@ -2,7 +2,6 @@
  * Checks the documented kubectl commands for upgrading deploy/kubernetes from an earlier release.
  */
 import assert from 'node:assert/strict';
-import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
@@ -15,7 +14,10 @@ import {
   selects,
   withoutKustomize,
 } from '../../harness/deploy/kustomization.ts';
+import { readSection } from '../../harness/manual/pages.ts';
 import { extract, missingHistory, RELEASED, RELEASES } from '../../harness/releases/history.ts';
+
+const OLDEST_MANIFESTS = 'Kubernetes manifests of 70c6cdc';
 
 /** The resources that the folder builds in this release. */
 function builtBy(release: string, folder: string): Resource[] {
@@ -24,9 +26,9 @@ function builtBy(release: string, folder: string): Resource[] {
   return deploy(join(to, folder)).resources;
 }
 
-/** The remaining arguments of the documented command that starts with `prefix`. */
-function documentedArgs(prefix: string): string[] {
-  const lines = fs.readFileSync('docs/operate/upgrading-older-releases.md', 'utf8').split('\n');
+/** The remaining arguments of the command under `heading` that starts with `prefix`. */
+function documentedArgs(heading: string, prefix: string): string[] {
+  const lines = readSection('docs/operate/upgrading-older-releases.md', heading).split('\n');
   const line = lines.find((text) => text.trim().startsWith(prefix));
   assert(line, prefix);
   return line.trim().slice(prefix.length).trim().split(/[ =,]/);
@@ -62,15 +64,17 @@ describe('upgrading deploy/kubernetes from an earlier release', { skip }, () => 
           changed.add(metadata.name);
       }
     }
-    const [name, option] = documentedArgs('kubectl delete statefulset');
+    const [name, option] = documentedArgs('From 80aa89c', 'kubectl delete statefulset');
     assert.deepEqual([[...changed], option], [[name], '--cascade']);
   });
 
   it('labels the old pods so that the `readers` Service selects only secondaries', () => {
     const before = builtBy(RELEASED, 'deploy/kubernetes');
     const readers = deploy('deploy/kubernetes').named('Service', 'readers');
-    const [key = '', value = '', label = '', labelValue = ''] =
-      documentedArgs('kubectl label pods -l');
+    const [key = '', value = '', label = '', labelValue = ''] = documentedArgs(
+      OLDEST_MANIFESTS,
+      'kubectl label pods -l',
+    );
     for (const set of before.filter(({ kind }) => kind === 'StatefulSet')) {
       const labels = labelsOf(set);
       const labelled = labels[key] === value ? { ...labels, [label]: labelValue } : labels;
@@ -81,12 +85,12 @@ describe('upgrading deploy/kubernetes from an earlier release', { skip }, () => 
   it('sets the image of the right container, and deletes exactly the obsolete resources', () => {
     const before = builtBy(RELEASED, 'deploy/kubernetes/failover');
     const after = deploy('deploy/kubernetes/failover').resources;
-    const [, set = '', container] = documentedArgs('kubectl set image').flatMap((word) =>
-      word.split('/'),
+    const [, set = '', container] = documentedArgs(OLDEST_MANIFESTS, 'kubectl set image').flatMap(
+      (word) => word.split('/'),
     );
     assert.equal(containersOf(named(before, 'StatefulSet', set))[0].name, container);
     const obsolete = before.filter(({ kind, metadata }) => !named(after, kind, metadata.name));
-    const deleted = documentedArgs('kubectl delete deployment,');
+    const deleted = documentedArgs(OLDEST_MANIFESTS, 'kubectl delete deployment,');
     const name = deleted.pop();
     assert.deepEqual(
       obsolete.map(({ kind, metadata }) => [kind.toLowerCase(), metadata.name]).sort(),

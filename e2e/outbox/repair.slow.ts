@@ -194,7 +194,9 @@ describe("the relay's row", { skip: skipWithoutPostgres, concurrency: 2 }, () =>
     );
     await addClaimed(rig, 'claimed');
     const [find = '', resend = ''] =
-      textOf('docs/operate/upgrading.md').match(/(SELECT|UPDATE) .*outbox_relay\);/g) ?? [];
+      textOf('docs/operate/upgrading-older-releases.md').match(
+        /(SELECT|UPDATE) .*outbox_relay\);/g,
+      ) ?? [];
     assert.deepEqual(
       (await rig.pool.query(find)).rows.map(({ body }) => body),
       ['{"messages":["skipped"]}'],

@@ -245,7 +245,7 @@ describe('the steps from the unit of 0.7.0', { skip: missingHistory }, () => {
   for (const hasDisk of [false, true]) {
     it(`keep the log ${hasDisk ? 'on a mounted disk' : 'on the root disk'}`, async (t) => {
       t.after(removeContainers);
-      const steps = readSection('docs/operate/upgrading.md', 'The systemd unit');
+      const steps = readSection('docs/operate/upgrading-older-releases.md', 'The systemd unit');
       const machine = await Container.boot();
       if (hasDisk) await machine.mountDisk(PRIVATE_DIR);
       await setUp(machine, '', releasedText(WITH_DYNAMIC_USER, 'docs/operate/production.md'));

@@ -1,4 +1,4 @@
-/** Follows "Downgrade" on both upgrade pages in docs/operate/, with their commands and nodes of those releases. */
+/** Follows "Downgrade" in docs/operate/upgrading-older-releases.md, with its commands and nodes of those releases. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { rmSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** Runs the code of the steps from and to 0.5.0 in docs/operate/upgrading.md. */
+/** Runs the manual's code for the upgrade from 0.5.0, and for the downgrade to it. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { it } from 'node:test';
@@ -29,8 +29,8 @@ const SETTINGS = {
 const lacksTools = ['curl', 'jq'].some((tool) => spawnSync(tool, ['--version']).status !== 0);
 const skip = missingHistory || (lacksTools && 'needs curl and jq');
 
-function readCode(heading: string): string {
-  const section = readSection('docs/operate/upgrading.md', heading);
+function readCode(page: string, heading: string): string {
+  const section = readSection(page, heading);
   return section.match(/```\w+\n([^`]+)```/)?.[1] ?? assert.fail(`${heading} has no code`);
 }
 
@@ -54,9 +54,10 @@ it('the downgrade to 0.5.0 keeps the backlog and all settings but the rate limit
     maxPerKeyPerMinute: 0,
   }));
 
+  const commands = readCode('docs/operate/upgrading-older-releases.md', 'Downgrade to 0.5.0');
   for (const name of ['held', 'plain']) {
     const env = { M: master.url, NAME: name };
-    await new CommandRun(t, ['sh', '-c', readCode('Downgrade to 0.5.0')], env).succeeded();
+    await new CommandRun(t, ['sh', '-c', commands], env).succeeded();
   }
   assert.deepEqual(await listSettings(), expected);
 
@@ -68,7 +69,8 @@ it('the downgrade to 0.5.0 keeps the backlog and all settings but the rate limit
 });
 
 it('reads and decide throw the exception of a schema once its cause is rethrown', async (t) => {
-  const code = `${readCode('A schema that throws')}; return { onInvalid, rethrowCause };`;
+  const recipe = readCode('docs/build/events.md', 'A schema that throws');
+  const code = `${recipe}; return { onInvalid, rethrowCause };`;
   const { onInvalid, rethrowCause } = new Function('InvalidEventError', code)(InvalidEventError);
   const outage = new Error('the lookup has timed out');
   const schema = { '~standard': { validate: () => Promise.reject(outage) } };

@@ -51,7 +51,7 @@ export async function checkStalledUpgrade(
   });
 
   await step('the upgrade steps complete it', async () => {
-    const commands = findCommands('upgrading', 'Members on Kubernetes', 'set image');
+    const commands = findCommands('upgrading-older-releases', 'Members on Kubernetes', 'set image');
     await namespace.run(withImage(commands, image));
     await waitUntilUpgraded(namespace, members, image);
     return members.assertNothingLost();
