@@ -6,14 +6,21 @@
  */
 
 import { TAIL_COMMENT_MS } from '../../../protocol/limits.ts';
+import type { ReadConcern } from '../../../protocol/reads/read-concern.ts';
 import type { CancelScope } from '../cancel-scope.ts';
-import { isBadRequest, isRetryable, LogResetError, NoAnswerError } from '../errors.ts';
+import {
+  isBadRequest,
+  isRetryable,
+  LogResetError,
+  NoAnswerError,
+  type ProblemError,
+} from '../errors.ts';
 import { noteLongCall } from '../line-stream/process-alive.ts';
 import type { TailOptions } from '../options.ts';
 import type { Entry, LogReset, TailEntry } from '../responses.ts';
 import type { NodePool } from '../routing/node-pool.ts';
 import { addFilter } from '../tags.ts';
-import type { NodeRequest, OpenResponse, Transport } from '../transport.ts';
+import type { OpenResponse, Transport } from '../transport.ts';
 import { DRAINED, type LogEvent, streamEvents } from './entries.ts';
 import { hedge, type Winner } from './hedge.ts';
 import { positionOrNull } from './position.ts';
@@ -55,115 +62,177 @@ export async function* followEntries(
   // A node sends a keep-alive comment at least every TAIL_COMMENT_MS. This allows for one late
   // comment.
   const idleTimeoutMs = 2 * TAIL_COMMENT_MS + transport.timeoutMs;
-  const { readConcern = 'local', onReset } = options;
-  const query = new URLSearchParams(readConcern === 'local' ? {} : { readConcern });
-  // `Last-Event-ID` overrides all three once there is an id. The node checks that at most one of
-  // them is given.
-  const { from, last, since } = options;
-  if (from !== undefined) query.set('from', String(from));
-  if (last !== undefined) query.set('last', String(last));
-  if (since !== undefined) query.set('since', since.toISOString());
-  addFilter(query, options.tags);
-  const path = `/messages?${query}`;
-  const cursor = new ResumePoint(options);
-  const retries = transport.retries(nodes.urls, scope, 'tail');
-  let failures = 0;
-  /** The nodes that have rejected the filter since the last connection, as older versions do. */
-  const rejecting = new Set<string>();
-  const onBadRequest = (url: string) => rejecting.add(url);
-  /** Stays true if `onReset` fails. The cursor is then past the reset, so a retry would skip it. */
-  let isInReset = false;
-  const report = async (reset: LogReset, id: string) => {
-    if (onReset === undefined) throw new LogResetError(reset, id);
-    isInReset = true;
-    await scope.within(Promise.resolve(onReset(reset)));
-    isInReset = false;
-  };
+  const tail = new Tail(transport, nodes, scope, options);
   noteLongCall(scope);
   for (;;) {
     const plan = await nodes.reads.plan(scope, true);
-    let [url] = plan.urls as [string];
-    let monitor: TailMonitor | undefined;
     try {
-      const resume = cursor.id === null ? {} : { 'last-event-id': cursor.id };
-      const headers = { accept: 'text/event-stream', ...resume };
-      const winner = await connect(transport, nodes, scope, plan, { path, headers }, onBadRequest);
-      rejecting.clear();
-      const opened = winner.value;
-      url = winner.url;
-      const position = positionOrNull(opened.response.headers);
-      // A server that is not a node will never send entries, so the stall warning stays armed for
-      // it.
-      if (position !== null) retries.stallWarning?.suspend();
-      const tail = { url, connection: opened.scope, position, readConcern, cursor };
-      monitor = new TailMonitor(transport, nodes, tail);
+      const winner = await tail.connect(plan);
+      tail.startMonitor(winner);
       try {
-        for await (const event of streamEvents(opened, idleTimeoutMs, endsBatches)) {
+        for await (const event of streamEvents(winner.value, idleTimeoutMs, endsBatches)) {
           if (event === DRAINED) {
-            yield { searched: cursor.id };
+            yield { searched: tail.cursor.id };
             continue;
           }
           if (endsBatches && event.reset !== undefined) yield { searched: null };
-          const hasBegun = cursor.id !== null;
-          if (!cursor.advance(event, url)) continue;
-          failures = 0;
-          retries.succeeded();
-          // A resumed stream has all entries after the id, including those before `since`.
-          if (event.entry !== undefined && isBefore(event.entry, since)) continue;
+          if (!tail.accept(event)) continue;
           if (event.entry !== undefined) yield { ...event.entry, id: event.id };
-          // A reset before the first position only moves the start, so it is not reported.
-          else if (hasBegun && event.reset !== undefined) await report(event.reset, event.id);
+          else if (event.reset !== undefined) await tail.reportReset(event.reset, event.id);
         }
       } finally {
-        opened.scope.close();
-        winner.scope.close();
-        retries.noteResponse();
+        tail.disconnect(winner);
       }
-      throw new NoAnswerError(`${url} closed the event stream`);
+      throw new NoAnswerError(`${winner.url} closed the event stream`);
     } catch (error) {
       scope.throwIfOver();
       // The cursor may be past a reset that is being thrown, so the caller must not get its position.
       if (endsBatches) yield { searched: null };
-      if (isInReset) throw error;
-      const mayHaveNewerNode = options.tags !== undefined && rejecting.size < nodes.urls.length;
-      if (!isRetryable(error) && !(isBadRequest(error) && mayHaveNewerNode)) throw error;
-      const verdict = monitor?.verdict;
-      if (verdict?.action === 'reset') {
-        // A slow `onReset` is no outage.
-        retries.stallWarning?.suspend();
-        if (cursor.advance(verdict, url)) await report(verdict.reset, verdict.id);
-        retries.noteResponse();
-        continue;
-      }
-      if (verdict?.action === 'move' && !verdict.isFailure) continue;
-      nodes.reads.leave(url, error);
-      failures += 1;
-      if (failures % nodes.urls.length === 0) await retries.pause(scope, error);
+      await tail.recover(error);
     }
   }
 }
 
-/** Opens the event stream at the current read node, or by a hedged request at another node if that one is slow to respond. */
-function connect(
-  transport: Transport,
-  nodes: NodePool,
-  scope: CancelScope,
-  plan: ReadPlan,
-  request: NodeRequest,
-  onBadRequest: (url: string) => void,
-): Promise<Winner<OpenResponse>> {
-  return hedge(scope, {
-    ...plan,
-    send: (attempt) =>
-      transport.open(attempt.scope, attempt.url, request).catch((error) => {
-        if (isBadRequest(error)) onBadRequest(attempt.url);
-        throw error;
-      }),
-    isRetryable,
-    failsFast: true,
-    onResponse: (url, skipped) => nodes.reads.noteResponse(url, skipped),
-    combineErrors: (errors) => errors.at(-1),
-  });
+/** The state of a tail across its connections, of which at most one is open. */
+class Tail {
+  readonly cursor: ResumePoint;
+  readonly #transport: Transport;
+  readonly #nodes: NodePool;
+  readonly #scope: CancelScope;
+  readonly #readConcern: ReadConcern;
+  readonly #since: Date | undefined;
+  readonly #isFiltered: boolean;
+  readonly #onReset: TailOptions['onReset'];
+  readonly #path: string;
+  readonly #retries: ReturnType<Transport['retries']>;
+  /** The nodes that have rejected the filter since the last connection, as older versions do. */
+  readonly #rejecting = new Set<string>();
+  /** The node of the latest connection; until one has responded, the first node that was tried. */
+  #url = '';
+  /** Null until a node has responded to the latest `connect`. */
+  #monitor: TailMonitor | null = null;
+  /** The failed connections since the last new entry or reset. */
+  #failures = 0;
+  /** Stays true if `onReset` fails. The cursor is then past the reset, so a retry would skip it. */
+  #isInReset = false;
+
+  /** @throws TypeError if `after` or `tags` is invalid */
+  constructor(transport: Transport, nodes: NodePool, scope: CancelScope, options: TailOptions) {
+    this.#transport = transport;
+    this.#nodes = nodes;
+    this.#scope = scope;
+    this.#readConcern = options.readConcern ?? 'local';
+    this.#since = options.since;
+    this.#isFiltered = options.tags !== undefined;
+    this.#onReset = options.onReset;
+    this.#path = buildPath(options);
+    this.cursor = new ResumePoint(options);
+    this.#retries = transport.retries(nodes.urls, scope, 'tail');
+  }
+
+  /** Opens the event stream at the current read node, or by a hedged request at another node if that one is slow to respond. */
+  connect(plan: ReadPlan): Promise<Winner<OpenResponse>> {
+    this.#url = plan.urls[0] as string;
+    this.#monitor = null;
+    const resume = this.cursor.id === null ? {} : { 'last-event-id': this.cursor.id };
+    const request = { path: this.#path, headers: { accept: 'text/event-stream', ...resume } };
+    return hedge(this.#scope, {
+      ...plan,
+      send: (attempt) =>
+        this.#transport.open(attempt.scope, attempt.url, request).catch((error) => {
+          if (isBadRequest(error)) this.#rejecting.add(attempt.url);
+          throw error;
+        }),
+      isRetryable,
+      failsFast: true,
+      onResponse: (url, skipped) => this.#nodes.reads.noteResponse(url, skipped),
+      combineErrors: (errors) => errors.at(-1),
+    });
+  }
+
+  /** Records the connection that `connect` has opened, and starts the checks that may close it. */
+  startMonitor({ url, value: opened }: Winner<OpenResponse>): void {
+    this.#rejecting.clear();
+    this.#url = url;
+    const position = positionOrNull(opened.response.headers);
+    // A server that is not a node will never send entries, so the stall warning stays armed for it.
+    if (position !== null) this.#retries.stallWarning?.suspend();
+    const tail = {
+      url,
+      connection: opened.scope,
+      position,
+      readConcern: this.#readConcern,
+      cursor: this.cursor,
+    };
+    this.#monitor = new TailMonitor(this.#transport, this.#nodes, tail);
+  }
+
+  disconnect(winner: Winner<OpenResponse>): void {
+    winner.value.scope.close();
+    winner.scope.close();
+    this.#retries.noteResponse();
+  }
+
+  /**
+   * Advances the cursor, and returns whether the caller must get the event's entry or reset.
+   * @throws NoAnswerError if the event would leave a gap
+   */
+  accept(event: LogEvent): boolean {
+    const hasBegun = this.cursor.id !== null;
+    if (!this.cursor.advance(event, this.#url)) return false;
+    this.#failures = 0;
+    this.#retries.succeeded();
+    // A reset before the first position only moves the start, so it is not reported.
+    if (event.entry === undefined) return hasBegun;
+    // A resumed stream has all entries after the id, including those before `since`.
+    return !isBefore(event.entry, this.#since);
+  }
+
+  /** @throws LogResetError without `onReset`; any error from `onReset` */
+  async reportReset(reset: LogReset, id: string): Promise<void> {
+    const onReset = this.#onReset;
+    if (onReset === undefined) throw new LogResetError(reset, id);
+    this.#isInReset = true;
+    await this.#scope.within(Promise.resolve(onReset(reset)));
+    this.#isInReset = false;
+  }
+
+  /** Prepares the next connection after `error` has ended one. Throws if the tail must end. */
+  async recover(error: unknown): Promise<void> {
+    if (!this.#mayRetry(error)) throw error;
+    const verdict = this.#monitor?.verdict;
+    if (verdict?.action === 'reset') {
+      // A slow `onReset` is no outage.
+      this.#retries.stallWarning?.suspend();
+      if (this.cursor.advance(verdict, this.#url))
+        await this.reportReset(verdict.reset, verdict.id);
+      this.#retries.noteResponse();
+      return;
+    }
+    if (verdict?.action === 'move' && !verdict.isFailure) return;
+    this.#nodes.reads.leave(this.#url, error);
+    this.#failures += 1;
+    const haveAllFailed = this.#failures % this.#nodes.urls.length === 0;
+    if (haveAllFailed) await this.#retries.pause(this.#scope, error);
+  }
+
+  #mayRetry(error: unknown): error is NoAnswerError | ProblemError {
+    if (this.#isInReset) return false;
+    const mayHaveNewerNode = this.#isFiltered && this.#rejecting.size < this.#nodes.urls.length;
+    return isRetryable(error) || (isBadRequest(error) && mayHaveNewerNode);
+  }
+}
+
+/** @throws TypeError if `tags` is invalid */
+function buildPath({ readConcern = 'local', from, last, since, tags }: TailOptions): string {
+  const query = new URLSearchParams(readConcern === 'local' ? {} : { readConcern });
+  // `Last-Event-ID` overrides all three once there is an id. The node checks that at most one of
+  // them is given.
+  if (from !== undefined) query.set('from', String(from));
+  if (last !== undefined) query.set('last', String(last));
+  if (since !== undefined) query.set('since', since.toISOString());
+  addFilter(query, tags);
+  return `/messages?${query}`;
 }
 
 function isBefore({ time }: Entry, since: Date | undefined): boolean {
