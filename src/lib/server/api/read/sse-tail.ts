@@ -73,9 +73,10 @@ export function findFirstSeq(start: TailRequest['start']): number {
 export async function sendTail(
   port: NodePort,
   context: RequestContext,
-  { start, limit, concern, since, isRelativeStart, filter, lastMatches }: TailRequest,
+  request: TailRequest,
   headers: HeaderList,
 ): Promise<void> {
+  const { start, concern, filter, lastMatches } = request;
   const { res } = context;
   const { core } = port;
   if (filter === null) core.log.requireReadable(findFirstSeq(start), findFirstSeq(start));
@@ -85,70 +86,166 @@ export async function sendTail(
     const end = found as number | LastNStart;
     found = await awaitLastMatchesStart(port, res, { end, concern, filter, count: lastMatches });
   }
-  const begin = found;
-  if (begin === null) return;
-  const createCursor = (position: number | LogPosition) =>
-    new TailCursor(core, () => visibleLengthFor(core, concern), position, ID_DIGESTS, concern);
-  const isLastN = typeof begin === 'object' && 'first' in begin;
-  let cursor = createCursor(isLastN ? begin.first : begin);
-  // The cursor detects only the truncation of visible entries. Until the log reaches the start of
-  // the tail, the loop below checks for a later epoch instead.
-  let unreached = isLastN && begin.first - 1 > visibleLengthFor(core, concern) ? begin : null;
-  if (isRelativeStart) {
+  if (found === null) return;
+  const stream = new TailStream(port, res, request, found);
+  if (request.isRelativeStart) stream.sendStartId();
+  await stream.run();
+}
+
+/** The events of one response, once its start is known. */
+class TailStream {
+  readonly #port: NodePort;
+  readonly #res: ServerResponse;
+  readonly #request: TailRequest;
+  readonly #encoder: Encoder;
+  #cursor: TailCursor;
+  /**
+   * The start of the tail, until the log reaches it. The cursor detects only the truncation of
+   * visible entries, so until then `#checkUnreachedStart` checks for a later epoch instead.
+   */
+  #unreached: LastNStart | null;
+  /** How many more entries may be sent. */
+  #remaining: number;
+  /** When the next keep-alive comment is due. */
+  #commentAt: number;
+
+  constructor(
+    port: NodePort,
+    res: ServerResponse,
+    request: TailRequest,
+    start: number | LogPosition | LastNStart,
+  ) {
+    this.#port = port;
+    this.#res = res;
+    this.#request = request;
+    const isLastN = typeof start === 'object' && 'first' in start;
+    this.#cursor = this.#createCursor(isLastN ? start.first : start);
+    const isAhead = isLastN && start.first - 1 > visibleLengthFor(port.core, request.concern);
+    this.#unreached = isAhead ? start : null;
+    this.#encoder = createEventEncoder(port.core, res, request.filter);
+    this.#remaining = request.limit;
+    this.#commentAt = port.now() + TAIL_COMMENT_MS;
+  }
+
+  /** Sends the id with which the client can resume before it has received an entry. */
+  sendStartId(): void {
     // Many SSE parsers treat every blank line as the end of an entry. So if an entry follows
     // immediately, this id joins its event. With a filter, the next entry may not match.
-    const { next, last } = cursor;
-    const isAlone = next > last || filter !== null;
-    res.write(`id: ${formatPosition(core, next - 1)}\n${isAlone ? '\n' : ''}`);
+    const { next, last } = this.#cursor;
+    const isAlone = next > last || this.#request.filter !== null;
+    this.#res.write(`id: ${formatPosition(this.#port.core, next - 1)}\n${isAlone ? '\n' : ''}`);
   }
-  const encoder = createEventEncoder(core, res, filter);
-  let remaining = limit;
-  let commentAt = port.now() + TAIL_COMMENT_MS;
-  while (remaining > 0 && !res.destroyed) {
-    const timeSeq = mayPrecede(core.log, cursor.next, since) ? findTimeBlock(core.log, since) : 0;
-    if (timeSeq > 0) await prepareRead(res, core.log, [timeSeq]);
-    else if (!hasReadTime()) await yieldToOthers();
-    if (res.destroyed) break;
-    const reset = cursor.checkReset();
-    if (reset !== null) res.write(formatResetEvent(core, reset));
-    if (unreached !== null) {
-      const from = findFirstSeqAfterEpoch(core, unreached.epoch);
-      if (from < cursor.next && from <= cursor.last) {
-        res.write(formatResetEvent(core, { from, reason: 'cut' }));
-        cursor = createCursor(from);
-      }
-      if (cursor.last >= cursor.next - 1) {
-        unreached = null;
-        continue;
-      }
+
+  /** Sends resets, entries and keep-alive comments, and then ends the response. */
+  async run(): Promise<void> {
+    const res = this.#res;
+    const { core } = this.#port;
+    while (this.#remaining > 0 && !res.destroyed) {
+      const timeSeq = this.#findBlockToLoad();
+      if (timeSeq > 0) await prepareRead(res, core.log, [timeSeq]);
+      else if (!hasReadTime()) await yieldToOthers();
+      if (res.destroyed) break;
+      this.#sendReset(this.#cursor.checkReset());
+      if (this.#checkUnreachedStart() === 'reached') continue;
+      const step = this.#planStep();
+      if (step instanceof Scan) {
+        await step.write(this.#encoder);
+        this.#cursor.advanceTo(step.scannedTo);
+        this.#remaining = step.remaining;
+      } else if (step === 'wait' && (await this.#awaitEntry()) === 'stopping') break;
+      this.#sendKeepAliveIfDue();
     }
-    const { next, last: visibleEnd } = cursor;
-    const from = mayPrecede(core.log, next, since)
-      ? Math.max(next, core.log.firstSince(since))
-      : next;
-    if (next <= visibleEnd && from > visibleEnd) cursor.advanceTo(visibleEnd);
-    else if (from <= visibleEnd) {
-      const scan = new Scan(res, core.log, { from, to: visibleEnd }, { filter, limit: remaining });
-      await scan.write(encoder);
-      cursor.advanceTo(scan.scannedTo);
-      remaining = scan.remaining;
-    } else if (filter !== null && cursor.isAtEnd && unreached === null) {
-      const { end, scannedTo } = await awaitMatch(port, res, filter, commentAt, concern);
-      cursor.advanceTo(scannedTo);
-      if (end === 'stopping') break;
-    } else {
-      const awaited = unreached === null ? cursor.awaitedSeq : visibleEnd + 1;
-      const end = await awaitVisible(port, res, awaited, commentAt, concern);
-      if (end === 'stopping') break;
+    if (!res.destroyed) res.end();
+  }
+
+  #createCursor(position: number | LogPosition): TailCursor {
+    const { core } = this.#port;
+    const { concern } = this.#request;
+    return new TailCursor(
+      core,
+      () => visibleLengthFor(core, concern),
+      position,
+      ID_DIGESTS,
+      concern,
+    );
+  }
+
+  /** A seq in the block that `#planStep` reads to apply `since`; 0 if it reads none. */
+  #findBlockToLoad(): number {
+    const { log } = this.#port.core;
+    const { since } = this.#request;
+    return mayPrecede(log, this.#cursor.next, since) ? findTimeBlock(log, since) : 0;
+  }
+
+  #sendReset(reset: Reset | null): void {
+    if (reset !== null) this.#res.write(formatResetEvent(this.#port.core, reset));
+  }
+
+  /**
+   * Resets the tail if a failover has replaced entries before a start that the log had not reached.
+   * Returns 'reached' once, when the cursor takes over that check.
+   */
+  #checkUnreachedStart(): 'reached' | null {
+    if (this.#unreached === null) return null;
+    const from = findFirstSeqAfterEpoch(this.#port.core, this.#unreached.epoch);
+    if (from < this.#cursor.next && from <= this.#cursor.last) {
+      this.#sendReset({ from, reason: 'cut' });
+      this.#cursor = this.#createCursor(from);
     }
-    if (port.now() < commentAt) continue;
-    res.write(':\n\n');
+    if (this.#cursor.last < this.#cursor.next - 1) return null;
+    this.#unreached = null;
+    return 'reached';
+  }
+
+  /**
+   * Returns a scan of the visible entries after the cursor, or 'wait' if there are none. If they are
+   * all before `since`, advances the cursor past them and returns 'skipped'.
+   */
+  #planStep(): Scan | 'skipped' | 'wait' {
+    const { log } = this.#port.core;
+    const { since, filter } = this.#request;
+    const { next, last: to } = this.#cursor;
+    const from = mayPrecede(log, next, since) ? Math.max(next, log.firstSince(since)) : next;
+    if (from <= to)
+      return new Scan(this.#res, log, { from, to }, { filter, limit: this.#remaining });
+    if (next > to) return 'wait';
+    this.#cursor.advanceTo(to);
+    return 'skipped';
+  }
+
+  /** Waits until there may be an entry or a reset to send, or a keep-alive comment is due. */
+  #awaitEntry(): Promise<ReadEnd | 'gone'> {
+    const { filter, concern } = this.#request;
+    const cursor = this.#cursor;
+    const isReached = this.#unreached === null;
+    if (filter !== null && cursor.isAtEnd && isReached) return this.#awaitMatch(filter);
+    const seq = isReached ? cursor.awaitedSeq : cursor.last + 1;
+    return awaitVisible(this.#port, this.#res, seq, this.#commentAt, concern);
+  }
+
+  /** Waits for a new entry that matches, and advances the cursor past those that do not. */
+  async #awaitMatch(filter: TagFilter): Promise<ReadEnd | 'gone'> {
+    const port = this.#port;
+    const { concern } = this.#request;
+    const watch = port.tagWatches[concern];
+    const wake = { now: () => {} };
+    const watcher = watch.watch(filter, () => wake.now());
+    const never = Number.MAX_SAFE_INTEGER;
+    const end = await awaitVisible(port, this.#res, never, this.#commentAt, concern, wake);
+    watch.cancel(watcher);
+    this.#cursor.advanceTo(watcher.scannedTo);
+    return end;
+  }
+
+  #sendKeepAliveIfDue(): void {
+    const port = this.#port;
+    if (port.now() < this.#commentAt) return;
+    this.#res.write(':\n\n');
     // If the client resumes with this id, the node does not search the same entries again.
-    if (filter !== null && cursor.isInLog)
-      res.write(`id: ${formatPosition(core, cursor.next - 1)}\n\n`);
-    commentAt = port.now() + TAIL_COMMENT_MS;
+    if (this.#request.filter !== null && this.#cursor.isInLog)
+      this.#res.write(`id: ${formatPosition(port.core, this.#cursor.next - 1)}\n\n`);
+    this.#commentAt = port.now() + TAIL_COMMENT_MS;
   }
-  if (!res.destroyed) res.end();
 }
 
 /** Whether `seq` may be before `log.firstSince(since)`. Loads no block. */
@@ -194,25 +291,6 @@ async function awaitLastMatchesStart(
     }
   }
   return null;
-}
-
-/**
- * Waits as `awaitVisible` does, but for a new entry that matches. No new entry up to `scannedTo`
- * matches.
- */
-async function awaitMatch(
-  port: NodePort,
-  res: ServerResponse,
-  filter: TagFilter,
-  deadline: number,
-  concern: ReadConcern,
-): Promise<{ end: ReadEnd | 'gone'; scannedTo: number }> {
-  const watch = port.tagWatches[concern];
-  const wake = { now: () => {} };
-  const watcher = watch.watch(filter, () => wake.now());
-  const end = await awaitVisible(port, res, Number.MAX_SAFE_INTEGER, deadline, concern, wake);
-  watch.cancel(watcher);
-  return { end, scannedTo: watcher.scannedTo };
 }
 
 /** The first seq written in an epoch after `epoch`; Infinity if there is none. */
