@@ -21,6 +21,10 @@ export const REGRESSION_SEEDS: Readonly<Record<ClusterKind['name'], ReadonlyMap<
         'the last node of an old log returned, and its log won over the one that the others had started since',
       ],
       [
+        2_029_177_466,
+        'with a filter, the ready lag missed an older match in a later block than one whose key had just been freed',
+      ],
+      [
         3_814_001_578,
         'after a loss of committed entries, a simulated worker never acknowledged a message whose result got a 422',
       ],

@@ -11,7 +11,7 @@ import type { DueTimes } from '../delivery/due-times.ts';
 import type { RateLimits } from '../delivery/rate-limits.ts';
 import type { ReadyQueue } from '../delivery/ready-queue.ts';
 import type { Matches } from '../search/matches.ts';
-import type { MeteredLog } from '../search/metered-log.ts';
+import { catchStop, type MeteredLog, Paused } from '../search/metered-log.ts';
 import type { ConsumerState, OpenMessage } from '../table/state.ts';
 
 /**
@@ -58,6 +58,15 @@ interface ConsumerParts {
   passMatch(seq: number, log: MeteredLog): void;
 }
 
+/** The progress of a search for the matches after `first`. It covers only committed entries, so it stays valid. */
+interface Peek {
+  readonly filter: TagFilter;
+  readonly first: number;
+  /** All matches after `first`, up to `searchedTo`; at most `PEEKED_MAX`. */
+  readonly seqs: number[];
+  searchedTo: number;
+}
+
 export class ReadyLag {
   readonly #consumer: MeasuredConsumer;
   readonly #parts: ConsumerParts;
@@ -65,6 +74,7 @@ export class ReadyLag {
   #passedAt = Number.NEGATIVE_INFINITY;
   /** The keys whose open message has been finished since `#passedAt`, without a successor. */
   readonly #freedAt = new Map<string, number>();
+  #peek: Peek | null = null;
 
   constructor(consumer: MeasuredConsumer, parts: ConsumerParts) {
     this.#consumer = consumer;
@@ -148,18 +158,44 @@ export class ReadyLag {
 
   /** The longest wait of the matches that the consumer has not passed; undefined if a worker could take none. */
   #measureUnopened(request: StatusRequest, log: MeteredLog): number | undefined {
-    const { committed, now, time } = request;
+    const { committed, now, time, turn } = request;
     const first = this.#seekUnblocked(request, log);
     if (first === undefined) return undefined;
     let longestMs = 0;
-    for (const seq of listMatches(this.#consumer.matches.filter, first, committed, log)) {
-      log.access(seq);
-      const dueMs = this.#measureDue(seq, time, log);
-      longestMs = Math.max(longestMs, Math.min(dueMs, now - this.#findKeyWaitEnd(seq, log)));
-      // No later match has been due for longer.
-      if (dueMs <= longestMs) break;
-    }
+    const stop = catchStop(() => {
+      for (const seq of this.#listMatches(first, committed, log)) {
+        log.access(seq);
+        const dueMs = this.#measureDue(seq, time, log);
+        longestMs = Math.max(longestMs, Math.min(dueMs, now - this.#findKeyWaitEnd(seq, log)));
+        // No later match has been due for longer.
+        if (dueMs <= longestMs) break;
+      }
+    });
+    // After damage or in the last turn, the matches that were examined give a lower bound.
+    if (stop instanceof Paused && turn + 1 < SEARCH_TURNS_MAX) throw stop;
     return longestMs;
+  }
+
+  /** Yields `first` and up to `PEEKED_MAX` further matches. Searches only as far as the caller iterates. */
+  *#listMatches(first: number, committed: number, log: MeteredLog): Generator<number> {
+    const { filter } = this.#consumer.matches;
+    yield first;
+    if (filter === null) {
+      for (let seq = first + 1; seq <= Math.min(committed, first + PEEKED_MAX); seq += 1) yield seq;
+      return;
+    }
+    if (this.#peek?.filter !== filter || this.#peek.first !== first)
+      this.#peek = { filter, first, seqs: [], searchedTo: first };
+    const peek = this.#peek;
+    yield* peek.seqs;
+    // One step ends with its block or chunk, even if it has found no match.
+    while (peek.seqs.length < PEEKED_MAX && peek.searchedTo < committed) {
+      const limit = PEEKED_MAX - peek.seqs.length;
+      const [seqs, searchedTo] = log.search(filter, peek.searchedTo + 1, committed, limit);
+      peek.seqs.push(...seqs);
+      peek.searchedTo = searchedTo;
+      yield* seqs;
+    }
   }
 
   /**
@@ -199,11 +235,4 @@ export class ReadyLag {
     // If pulls have taken earlier matches since then, this match has waited for a worker anyway.
     return end >= this.#passedAt ? end : Number.NEGATIVE_INFINITY;
   }
-}
-
-function* listMatches(filter: TagFilter | null, first: number, committed: number, log: MeteredLog) {
-  yield first;
-  if (filter !== null) yield* log.search(filter, first + 1, committed, PEEKED_MAX)[0];
-  else
-    for (let seq = first + 1; seq <= Math.min(committed, first + PEEKED_MAX); seq += 1) yield seq;
 }

@@ -86,6 +86,33 @@ describe('readyLagMs', () => {
     });
   }
 
+  /** Key a is freed at 9000 ms. Seq 2 and `blocked` more of its messages precede one of key b, each in its own block. */
+  function freeKeyBeforeOlderMatch(blocked: number, cold = new SimColdLog(1, 1)) {
+    const harness = new ConsumerHarness(cold).put({ ...ORDERED, tags: [['k:a'], ['k:b']] });
+    for (const tag of [...repeat(2 + blocked, 'k:a'), 'k:b', ...repeat(6, 'x')])
+      harness.append([tag]);
+    harness.pull(1);
+    return harness.tick(9000).ack(1).tick(9100);
+  }
+
+  it('finds an older match in a later block than one whose key has just been freed', () => {
+    freeKeyBeforeOlderMatch(4).reports({ readyLagMs: 9100 });
+  });
+
+  it('is a lower bound if the search for an older match runs out of turns, and the next request continues', () => {
+    const harness = freeKeyBeforeOlderMatch(SEARCH_TURNS_MAX * 3);
+    // At most three search steps per turn.
+    harness.turnWork = 300;
+    harness.reports({ readyLagMs: 100 }).reports({ readyLagMs: 9100 });
+  });
+
+  it('counts from the ack of the previous message of the key, if a later match is damaged', () => {
+    const cold = new SimColdLog(1, 1);
+    const harness = freeKeyBeforeOlderMatch(4, cold);
+    cold.corrupt(7);
+    harness.reports({ readyLagMs: 100 });
+  });
+
   it('counts from the append if the workers are still busy with earlier messages', () => {
     const harness = consumerOf(['k:a', 'k:b', 'k:a'], PER_KEY);
     harness.pull(1);
