@@ -25,6 +25,10 @@ const NOT_RUNNABLE: readonly [RegExp, string][] = [
     'it needs a registry; e2e/package/package.slow.ts installs the package',
   ],
   [
+    /^npm install git\+file:/,
+    'it needs a registry; test/deploy/git-address.release.test.ts installs from a git URL',
+  ],
+  [
     /^make (?:acceptance|bench|bun|chaos|failover-check|fuzz|kubernetes-check|lint|membership-check|model|mutants|platforms|promises|release-check|simulate|soak|streams-check|systemd-check|test|worlds)|^npm (?:test|run coverage)|--test /,
     'it is a test itself',
   ],
