@@ -34,7 +34,7 @@ export const FEATURE_GUARANTEES: Readonly<Record<string, Proofs>> = {
     'Older gateways reject the format of a renewal':
       'test/lib/streams/lifetimes.test.ts: is written in format 4',
   },
-  'docs/build/streams.md#restore': {
+  'docs/operate/streams.md#restore': {
     'A restore with `--renew-lifetimes` keeps every stream without its own expiry':
       'e2e/streams/backups.slow.ts: that is eight days old restores whole with --renew-lifetimes',
   },

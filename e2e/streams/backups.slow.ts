@@ -1,4 +1,4 @@
-/** The backups, the restore and the move to a new cluster that docs/build/streams.md describes. */
+/** The backups, the restore and the move to a new cluster that docs/operate/streams.md describes. */
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -37,7 +37,7 @@ const startScript: StartBackup = (t, node, root, env = {}) => {
   const wrapper = `#!/bin/sh\n${DAMAGE}\ncd '${ROOT}'\nexec ${line.join(' ')} "$1" '${root}'/"$2"\n`;
   fs.writeFileSync(join(bin, 'replicated-log'), wrapper, { mode: 0o755 });
   fs.writeFileSync(join(bin, 'env'), `REPLICATED_LOG_NODES=${node.url}\n`);
-  const script = findBlock('#!/bin/sh', textOf('docs/build/streams.md'))
+  const script = findBlock('#!/bin/sh', textOf('docs/operate/streams.md'))
     .replace('/etc/replicated-log.env', join(bin, 'env'))
     .replaceAll('/mnt/backup/replicated-log', root);
   return new CommandRun(t, ['sh', '-c', script], { PATH: `${bin}:${process.env.PATH}`, ...env });

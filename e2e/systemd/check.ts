@@ -203,7 +203,7 @@ it('a gateway for streams, with its backup and restore', async (t) => {
   await machine.run(findBlock('replicated-log-streams.service'));
   assert.equal(await send('PUT', "'Kept'"), '201');
   await machine.run(`mkdir -p /mnt/backup; ${findBlock('mkdir')}`);
-  await machine.write(CRON_FILE, findBlock('#!/bin/sh', textOf('docs/build/streams.md')));
+  await machine.write(CRON_FILE, findBlock('#!/bin/sh', textOf('docs/operate/streams.md')));
   assert.equal(
     await machine.run(`chmod +x ${CRON_FILE}; env -i PATH=/usr/bin:/bin ${CRON_FILE} 2>&1`),
     '',

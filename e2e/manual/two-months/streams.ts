@@ -1,4 +1,4 @@
-/** Two months of the production page's gateway, with the backup script and the restore of docs/build/streams.md. */
+/** Two months of the production page's gateway, with the backup script and the restore of docs/operate/streams.md. */
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -26,7 +26,7 @@ import {
   type Plan,
 } from './streams-plan.ts';
 
-const STREAMS = 'docs/build/streams.md';
+const STREAMS = 'docs/operate/streams.md';
 const TOKEN = 'STREAMS_TOKEN-of-this-test';
 const LAST_DAY = RESTORE_DAY + LIFETIME_DAYS + 1;
 /** Written and deleted each day, so that the default `--garbage-bytes` is reached about once a week. */
