@@ -123,7 +123,7 @@ describe('the Docker demo', { skip }, () => {
 
     await run(findCommands('backups', heading, 'down -v'), 1);
     await run(start);
-    const section = readSection('docs/operate/backups.md', heading);
+    const section = readSection('docs/operate/streams.md', 'With Compose');
     const [, renew = ''] = /`(docker compose run .*--renew-lifetimes)`/.exec(section) ?? [];
     const name = `${image}-renewal`;
     await run(renew.replace('--rm', `--rm -d --name ${name}`));
