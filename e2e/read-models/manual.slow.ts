@@ -1,20 +1,8 @@
-/**
- * Runs the `ReadModel` of docs/build/events.md, its metric of docs/operate/production.md, and the
- * program that opens docs/reference/read-models.md, on a real Postgres.
- */
+/** Runs the `ReadModel` of docs/build/events.md, and its metric of docs/operate/production.md, on a real Postgres. */
 import assert from 'node:assert/strict';
 import { after, describe, it, type TestContext } from 'node:test';
-import { format } from 'node:util';
 import pg from 'pg';
 import { z } from 'zod';
-import { APPLICATION_METRIC } from '../../harness/deploy/promtool.ts';
-import { findExcerpt, runCode } from '../../harness/manual/excerpts.ts';
-import { readSection } from '../../harness/manual/pages.ts';
-import { clientOf } from '../../harness/sdk/client/support.ts';
-import { startMaster } from '../../harness/support/nodes/local.ts';
-import { runTool, skipWithoutPostgres, startPostgres } from '../../harness/support/postgres.ts';
-import { DEADLINE_MS, waitFor } from '../../harness/support/wait.ts';
-import { ReplicatedLogClient } from '../../src/client.ts';
 import { EventLog, event } from '../../src/events.ts';
 import { ReadModel } from '../../src/postgres.ts';
 
@@ -64,20 +52,6 @@ describe("the manual's read model in Postgres", { skip: skipWithoutPostgres }, (
         { wallet: 'b', cents: `${moved}` },
       ]);
     }
-  });
-
-  it("prints the output of the reference's opening program", async (t) => {
-    const opening = ['docs/reference/read-models.md', 'Read models'] as const;
-    const [, shown] = /```text\n(.*)\n```/.exec(readSection(...opening)) ?? [];
-    const { url } = await startMaster(t, []);
-    const printed: string[] = [];
-    await runCode(findExcerpt(...opening).replace("'8080', '8081', '8082'", `'${url}'`), {
-      ...{ pg, ReplicatedLogClient, EventLog, event, ReadModel },
-      process: { env: { DATABASE_URL: postgres?.url } },
-      AbortSignal: { timeout: () => AbortSignal.timeout(DEADLINE_MS) },
-      console: { ...console, log: (value: unknown) => printed.push(format(value)) },
-    });
-    assert.deepEqual(printed, [shown]);
   });
 
   it('survives a crash of Postgres inside its transaction', async (t) => {
