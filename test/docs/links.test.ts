@@ -19,6 +19,8 @@ const INDEX = 'docs/README.md';
 const MOVED = ['docs/operations.md', 'docs/protocol.md', 'docs/streams.md'];
 /** A repository path in a code span. Patterns with `*` or `<...>` do not match. */
 const NAMED_FILE = /`((?:src|test|deploy|tools|python|bench|examples)\/[\w./-]+\.\w+)`/g;
+/** A message may name a section by its heading instead of its anchor. */
+const QUOTED_HEADING = /"([^"\n]+)" in (docs\/[\w/-]+\.md)/g;
 const COMMENT = /^\s*(\/?\*|\/\/|#)/;
 
 const withoutCode = (text: string) =>
@@ -48,6 +50,8 @@ function assertPagesExist(lines: string[]): void {
     assert(existsSync(join(ROOT, page)), link);
     assert(anchor === undefined || anchorsOf(page).includes(anchor), link);
   }
+  for (const [mention, heading, page = ''] of lines.join('\n').matchAll(QUOTED_HEADING))
+    assert(textOf(page).includes(`# ${heading}\n`), mention);
 }
 
 describe('the documentation', () => {
