@@ -1,5 +1,5 @@
 /**
- * `backup-streams.ts DIR COUNT` is the backup script of docs/build/streams.md for the image, which has
+ * `backup-streams.ts DIR COUNT` is the backup script of docs/operate/streams.md for the image, which has
  * no shell. It backs up into a new directory in DIR, verifies it, and only then drops the oldest
  * backups, so that COUNT backups of that log remain.
  */

@@ -135,7 +135,7 @@ describe('a backup of streams', { concurrency: 2 }, () => {
     const path = newBackupPath(t);
     await backUp(t, [master], path);
     await compact(gateway, master);
-    const message = /^(?!.*retention).*a trim has overtaken .*docs\/build\/streams\.md#backups/;
+    const message = /^(?!.*retention).*a trim has overtaken .*docs\/operate\/streams\.md#backups/;
     await assertRejected(t, [master], path, 1, message);
   });
 

@@ -35,7 +35,7 @@ spec:
               imagePullPolicy: IfNotPresent
               # After a restore, change the directory to /backup/2, and so on.
               args: [backup, /backup/1]
-              # A cluster for streams needs this line instead (docs/build/streams.md#backups):
+              # A cluster for streams needs this line instead (docs/operate/streams.md#backups):
               # args: [deploy/image/backup-streams.ts, /backup/streams, "24"]
               env:
                 # With a fixed master, the first two variables are patched by index.

@@ -10,7 +10,7 @@ export class BackupRejection extends Error {}
 const ADVICE = 'Keep this directory, and back up into a new one';
 
 const STREAMS_ADVICE =
-  'Streams gateways trim the log, so a cluster for streams needs the script in docs/build/streams.md#backups';
+  'Streams gateways trim the log, so a cluster for streams needs the script in docs/operate/streams.md#backups';
 
 /**
  * Words a node's rejection of a backup that ends at `end`. Returns any other error unchanged.

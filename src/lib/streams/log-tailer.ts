@@ -20,7 +20,7 @@ const POLL_INTERVAL_MS = 1000;
 
 export const NO_SNAPSHOT =
   'the log is trimmed and has no snapshot: remove RETAIN_* from the nodes, and keep the running gateways up until one ' +
-  'has written a snapshot; if none is left, see "A log without a snapshot" in docs/build/streams.md';
+  'has written a snapshot; if none is left, see "A log without a snapshot" in docs/operate/streams.md';
 
 /**
  * Creates a cluster client that is closed by `signal`. `nodes` defaults to the configured nodes, in

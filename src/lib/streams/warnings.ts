@@ -6,7 +6,7 @@ export type StreamsLog = Record<'debug' | 'info' | 'warn' | 'error', LogFunction
 /** The message of each warning, by log event. */
 const WARNINGS = {
   'streams-foreign-message':
-    'the log contains a message that no gateway wrote, so it is not trimmed; give the streams their own cluster: see "A shared log" in docs/build/streams.md. --drop-foreign deletes all such messages, including events and unfinished jobs',
+    'the log contains a message that no gateway wrote, so it is not trimmed; give the streams their own cluster: see "A shared log" in docs/operate/streams.md. --drop-foreign deletes all such messages, including events and unfinished jobs',
   'streams-nearly-full':
     "the streams take 90% or more of their limit, at which writes get 507; delete streams, or raise --max-bytes and the nodes' MAX_LOG_BYTES",
   'streams-shorter-lifetime':

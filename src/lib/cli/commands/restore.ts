@@ -12,7 +12,7 @@ import { formatCount, printResult, StatusLine } from '../output.ts';
 /** Such an id needs no encoding in a header or a file name. */
 const LOG_ID = /^[\w.-]{1,100}$/;
 const STREAMS_NOTE =
-  'streams have aged in this backup, so stop all gateways before you start the nodes, and start the first one with --renew-lifetimes; see docs/build/streams.md#restore';
+  'streams have aged in this backup, so stop all gateways before you start the nodes, and start the first one with --renew-lifetimes; see docs/operate/streams.md#restore';
 
 export const restore: Command = {
   name: 'restore',
