@@ -10,8 +10,6 @@ import { formatMarkdown, type Table } from './table.ts';
 
 /** Each scenario is on exactly one of these pages. */
 export const RESULT_PAGES = ['docs/internals/benchmark.md', 'bench/README.md'];
-/** The README quotes one table. */
-export const PAGES = [...RESULT_PAGES, 'README.md'];
 
 const BLOCK = /^(<!-- bench: ([\w -]+) -->\n)[\s\S]*?^(?=<!-- \/bench -->)/gm;
 

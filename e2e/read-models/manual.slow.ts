@@ -3,6 +3,13 @@ import assert from 'node:assert/strict';
 import { after, describe, it, type TestContext } from 'node:test';
 import pg from 'pg';
 import { z } from 'zod';
+import { APPLICATION_METRIC } from '../../harness/deploy/promtool.ts';
+import { findExcerpt, runCode } from '../../harness/manual/excerpts.ts';
+import { readSection } from '../../harness/manual/pages.ts';
+import { clientOf } from '../../harness/sdk/client/support.ts';
+import { startMaster } from '../../harness/support/nodes/local.ts';
+import { runTool, skipWithoutPostgres, startPostgres } from '../../harness/support/postgres.ts';
+import { DEADLINE_MS, waitFor } from '../../harness/support/wait.ts';
 import { EventLog, event } from '../../src/events.ts';
 import { ReadModel } from '../../src/postgres.ts';
 

@@ -26,7 +26,7 @@ const NOT_RUNNABLE: readonly [RegExp, string][] = [
   ],
   [
     /^npm install git\+file:/,
-    'it needs a registry; test/deploy/git-address.release.test.ts installs from a git URL',
+    'it needs a registry; e2e/package/git-address.release.ts installs from a git URL',
   ],
   [
     /^make (?:acceptance|bench|bun|chaos|failover-check|fuzz|kubernetes-check|lint|membership-check|model|mutants|platforms|promises|release-check|simulate|soak|streams-check|systemd-check|test|worlds)|^npm (?:test|run coverage)|--test /,
