@@ -483,6 +483,14 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
       'e2e/storage/disk.slow.ts: that another process uses causes exit code 75 and does not disturb that process',
     'Truncated entries are logged and saved to a file':
       'e2e/storage/disk.slow.ts: save truncated entries in a side file and log the truncation',
+    'An elected master raises a conditional append or a retry to `majority`':
+      'test/cluster/write-concern.test.ts: waits for a majority if the append is conditional or a retry',
+    'Without an elected master, an append waits for an election':
+      'test/cluster/write-concern.test.ts: waits for an election before it gets 503',
+    'Below a majority, an entry is lost if its node responds only after the recovery':
+      'test/cluster/recovery.test.ts: does not wait for the only copy of an entry that was acknowledged below a majority',
+    'Members that lose all disks start a new log':
+      'e2e/elections/disks.slow.ts: start a new log without an operator',
   },
   'docs/guarantees.md#what-each-read-shows': {
     '`local`: a tail is notified of the first truncated seq':

@@ -88,6 +88,20 @@ describe('a member that was removed', () => {
   });
 });
 
+describe('members that lose all disks', () => {
+  it('start a new log without an operator', async (t) => {
+    const [members, old] = await processes.startElected(t, SHORT_ELECTION_TIMEOUT);
+    await mustAppend(old, { message: 'one', w: 3 });
+    const { logId } = await health(old);
+    await Promise.all(members.nodes.map((member) => member.kill()));
+    for (const member of members.nodes) member.wipe();
+    await Promise.all(members.nodes.map((member) => member.start()));
+    const master = await members.waitUntilHealthy();
+    assert.notEqual((await health(master)).logId, logId);
+    assert.deepEqual(await messages(master), []);
+  });
+});
+
 describe('POST /recovery', () => {
   it('is suggested by a master whose other members respond with empty disks', async (t) => {
     const [, master, ...others] = await processes.startElected(t, { ELECTION_TIMEOUT_MS: 60_000 });

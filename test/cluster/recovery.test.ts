@@ -203,6 +203,21 @@ describe('a restarted master whose recovery needs a paused secondary', () => {
     await waitForSameLog(master, s1, s2);
   });
 
+  it('does not wait for the only copy of an entry that was acknowledged below a majority', async (t) => {
+    const { master: old, secondaries, s1 } = await startCluster(t, { count: 4 });
+    const others = secondaries.slice(1);
+    await mustAppend(old, { message: 'a' });
+    for (const node of others) await setFaults(node, { errorRate: 1 });
+    await mustAppend(old, { message: 'b', w: 2 });
+    await old.stop('SIGKILL');
+    s1.pause();
+    const ports = secondaries.map(({ port }) => port);
+    const master = await startRecovered(t, ports, { ...FAST, RECOVERY_TIMEOUT_MS: 200 });
+    assert.deepEqual(await messages(master), ['a']);
+    s1.resume();
+    await waitForSameLog(master, s1);
+  });
+
   it('does not wait if it has a disk, because its own log counts', async (t) => {
     const directory = newDirectory(t);
     const disk = { DATA_DIR: directory };

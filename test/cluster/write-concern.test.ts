@@ -1,7 +1,15 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { append, health, messages, request } from '../../harness/support/http/client.ts';
-import { startCluster, startDegraded } from '../../harness/support/nodes/local.ts';
+import {
+  append,
+  assertStatus,
+  health,
+  messages,
+  mustAppend,
+  request,
+  setFaults,
+} from '../../harness/support/http/client.ts';
+import { startCluster, startDegraded, startElected } from '../../harness/support/nodes/local.ts';
 import { waitFor } from '../../harness/support/wait.ts';
 
 describe('write concern, over HTTP', () => {
@@ -54,5 +62,32 @@ describe('write concern, over HTTP', () => {
       acked: ['master', 's1', 's2'],
       pending: [],
     });
+  });
+});
+
+describe('w=1 with an elected master', () => {
+  it('waits for a majority if the append is conditional or a retry', async (t) => {
+    const [, master, ...others] = await startElected(t);
+    for (const member of others) await setFaults(member, { delayMs: 600_000 });
+    const key = { 'idempotency-key': 'once' };
+    await mustAppend(master, { message: 'a', w: 1 }, key);
+    const prefer = 'wait=0.2';
+    const responses = [
+      await append(master, { message: 'a', w: 1 }, { ...key, prefer }),
+      await append(master, { message: 'b', w: 1, expectedLength: 1 }, { prefer }),
+      await append(master, { message: 'c', w: 1, unless: { tags: ['c'] } }, { prefer }),
+    ];
+    for (const { status, body } of responses) assert.deepEqual([status, body.w], [202, 2]);
+  });
+
+  it('waits for an election before it gets 503', async (t) => {
+    const [, master, other, alone] = await startElected(t);
+    await Promise.all([master.kill(), other.kill()]);
+    await waitFor('the loss of the master', async () => (await health(alone)).master === null);
+    const beganAt = performance.now();
+    const response = append(alone, { message: 'a', w: 1 }, { prefer: 'wait=1' });
+    await assertStatus('503 no-master', response);
+    const tookMs = performance.now() - beganAt;
+    assert(tookMs > 900, `it waited only ${tookMs} ms`);
   });
 });
