@@ -501,6 +501,18 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
       'test/lib/server/api/read/read-concern.test.ts: waits with `minSeq` until that seq is committed',
     '`linearizable`: returns everything acknowledged before the read':
       'e2e/elections/reads.slow.ts: returns every earlier acknowledged append, on every member',
+    '`majority` with `minSeq`: a client may not read its own write below a majority':
+      'e2e/reads/reading.slow.ts: returns another entry at `minSeq` if a new master has truncated an append with w=1',
+    '`linearizable`: with a fixed master, no other node serves it':
+      'e2e/reads/reading.slow.ts: gets 400 at a secondary, and 503 at a read replica',
+    '`last=N` waits for the entries that are reported as committed':
+      'e2e/reads/reading.slow.ts: waits at a lagging secondary for the entries that the master has reported as committed',
+    '`last=N` includes newer appends only with `minSeq` or `linearizable`':
+      'e2e/reads/reading.slow.ts: misses an append that a lagging member does not know to be committed, unless it has `minSeq` or `linearizable`',
+    '`last=N` may be stale at a partitioned fixed master':
+      'e2e/reads/reading.slow.ts: is stale at a partitioned fixed master that has been replaced',
+    '`last=N` is not served by a partitioned elected master':
+      'e2e/reads/reading.slow.ts: gets 503 at a partitioned elected master, where a tail waits',
   },
   'docs/guarantees.md#order-and-retries': {
     'All nodes return the same bytes':
