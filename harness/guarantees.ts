@@ -539,6 +539,10 @@ export const GUARANTEES: Readonly<Record<string, Proofs>> = {
       'e2e/http/endpoints-connections.slow.ts: use less than 64 MB when 20 of them tail a growing log',
     'Blocked clients do not delay other clients':
       'e2e/http/endpoints-connections.slow.ts: are limited to 10,000; the next gets 503 and nothing is appended',
+    'Uncommitted entries may differ between nodes, and a reset may repeat entries':
+      'e2e/reads/tail-resets.slow.ts: receives earlier entries again from a node that lacks its last two epochs',
+    'A trim may remove a part of a keyed batch':
+      'e2e/storage/retention.slow.ts: drops keys with their messages, but deduplicates a partly trimmed batch',
   },
   'docs/guarantees.md#consumers': {
     'A message that is not acknowledged in time is delivered again':

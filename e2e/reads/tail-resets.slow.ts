@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { health, mustAppend, put, replicate } from '../../harness/support/http/client.ts';
+import { health, messages, mustAppend, put, replicate } from '../../harness/support/http/client.ts';
 import { follow } from '../../harness/support/http/events.ts';
 import {
   FAST,
@@ -85,5 +85,20 @@ describe('a tail whose entries are truncated', () => {
       );
     }
     assert.deepEqual(live.log, ['A', 'B', 'x', 'y', 'z', 'F']);
+  });
+
+  it('receives earlier entries again from a node that lacks its last two epochs', async (t) => {
+    const deposed = await startSecondary(t);
+    const current = await startSecondary(t);
+    const write = (node: typeof current, epoch: number, from: number, message: string) =>
+      replicate(node, [{ logId: 'L', epoch, from, messages: [message] }]);
+    for (const node of [deposed, current]) await write(node, 1, 1, 'A');
+    await write(deposed, 2, 2, 'B');
+    await write(deposed, 3, 3, 'C');
+    await write(current, 4, 2, 'x');
+    assert.deepEqual(await messages(deposed), ['A', 'B', 'C']);
+    const { lastId } = await follow(t, deposed).until(3);
+    const tail = await follow(t, current, lastId).untilLog(['A', 'x']);
+    assert.deepEqual(tail.resets, [{ from: 1, logId: 'L', reason: 'cut' }]);
   });
 });

@@ -75,6 +75,7 @@ describe('DELETE /messages?before=N', () => {
     await mustAppend(master, { message: 'one', w: 'all' }, one);
     await mustAppend(master, { messages: ['a', 'b', 'c'], w: 'all' }, batch);
     await trim(master, 4);
+    assert.deepEqual(await messages(master), ['c']);
     const again = await append(master, { messages: ['a', 'b', 'c'] }, batch);
     assert.deepEqual([again.status, again.body.seq, again.body.count], [200, 2, 3]);
     assert.equal((await append(master, { messages: ['a', 'b', 'd'] }, batch)).status, 422);
