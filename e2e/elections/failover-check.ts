@@ -1,5 +1,5 @@
 /**
- * Runs the failover scenario (`failover/failover.ts`) on a fresh cluster with elections: kills,
+ * Runs the failover scenario (`scenarios/failover.ts`) on a fresh cluster with elections: kills,
  * hangs, partitions, leadership transfers, a lost disk and a full restart, while a client keeps
  * appending. Exits with 1 if an acknowledged append is lost, duplicated or reordered, or if writes
  * are unavailable for too long.

@@ -1,5 +1,5 @@
 /**
- * Runs the membership scenario (`failover/membership.ts`) on a fresh cluster with elections: a node
+ * Runs the membership scenario (`scenarios/membership.ts`) on a fresh cluster with elections: a node
  * joins, is promoted, and replaces a lost member, while a client keeps appending. Exits with 1
  * under the same conditions as `failover-check.ts`.
  *

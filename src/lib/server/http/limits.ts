@@ -36,7 +36,7 @@ export const BLOCKS_BYTES_MAX = 64 * 1024 * 1024;
 export const DISCARD_MS = 10_000;
 /** The number of in-flight requests at which the server stops accepting pipelined requests. */
 export const IN_FLIGHT_REQUESTS_MAX = 32_768;
-/** The number of connections at which new clients get 503 (`server/connection-limit.ts`). */
+/** The number of connections at which new clients get 503 (`inbound/connection-limit.ts`). */
 export const CONNECTIONS_MAX = 16_000;
 /** How long a client may go without reading its response before the connection is closed, in ms. */
 export const CLIENT_STALL_MS = 120_000;

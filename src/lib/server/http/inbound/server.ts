@@ -208,7 +208,7 @@ function boundedServer({
     IncomingMessage: RequestClass,
     maxHeaderSize: HEADER_BYTES_MAX,
     headersTimeout: HEADERS_TIMEOUT_MS,
-    // Bodies have their own timeout (http/server/body.ts), and a stream has no time limit.
+    // Bodies have their own timeout (body.ts), and a stream has no time limit.
     requestTimeout: 0,
     keepAliveTimeout: keepAliveTimeoutMs,
     connectionsCheckingInterval: 1000,
