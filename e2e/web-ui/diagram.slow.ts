@@ -144,7 +144,7 @@ describe('the diagram of the web UI', { skip, concurrency: 3 }, () => {
       bypassCSP: true,
       tolerated: PROBES,
     });
-    await page.untilCard('s8', 'Healthy');
+    await page.untilCard('s8', /Healthy/);
     assert.equal(await page.evaluate(IS_UNSCROLLED), true);
     await assertAccessible(page);
     await page.click('#cluster-toggle');

@@ -68,7 +68,7 @@ describe('the self-check in the web UI', { skip, concurrency: 3 }, () => {
       await page.click('#self-check-start');
       await page.until('#verdict', 'Not run: only one secondary may be down. Bring back s1 first.');
       await page.button('Bring back s2').click();
-      await page.untilCard('s2', 'Healthy');
+      await page.untilCard('s2', /Healthy/);
       await page.click('#self-check-start');
       await page.until('#verdict', PASSED);
       await page.until('.step', 's1 has all four');
