@@ -34,13 +34,15 @@ describe('make up in Docker', { skip }, () => {
 
 describe('make acceptance in Docker', { skip }, () => {
   it('leaves the tagged images as they were', (t) => {
-    const listImages = () => docker('images', '--filter=dangling=false', '--no-trunc', '--quiet');
+    // Docker lists images of the same second in any order.
+    const listImages = () =>
+      docker('images', '--filter=dangling=false', '--no-trunc', '--quiet').split('\n').sort();
     if (docker('images', '--quiet', 'replicated-log:latest') === '') {
       docker('build', '--quiet', '--tag', 'replicated-log', '.');
       t.after(() => docker('rmi', 'replicated-log'));
     }
     const before = listImages();
     execFileSync('make', ['acceptance', 'WHERE=docker'], { stdio: 'pipe' });
-    assert.equal(listImages(), before);
+    assert.deepEqual(listImages(), before);
   });
 });
