@@ -38,6 +38,7 @@ export const REGRESSION_SEEDS: Readonly<Record<ClusterKind['name'], ReadonlyMap<
       ],
       [10_828, 'a former master that had trimmed held messages was elected again'],
       [10_912, 'a candidate trimmed held messages when it fetched from a former master'],
+      [100_190, 'a check took a forced recovery for a leadership transfer'],
       [6_000_002, "a worker's late PUT changed delayMs, and the simulator's model missed it"],
       [
         1_720_006_670,

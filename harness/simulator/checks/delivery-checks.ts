@@ -126,7 +126,9 @@ export class DeliveryChecks implements Observer {
 
   tookOver(_: Machine, successor: Master): void {
     this.#checkDeleted(successor);
-    const { handover } = successor.config;
+    const { handover, handedOverBy } = successor.config;
+    // A forced recovery also names the old master's ballot, but does not wait for its pulls.
+    if (handedOverBy === undefined) return;
     for (const state of getTable(successor).consumers.values()) {
       for (const message of state.open.values()) {
         const name = nameDelivery(this.#definitions.get(state), message);
