@@ -13,7 +13,14 @@ export interface Rewording {
   readonly texts: Readonly<Record<string, string>>;
 }
 
-export const REWORDINGS: readonly Rewording[] = [...DIFFERENCES.flatMap(({ masks = [] }) => masks)];
+export const REWORDINGS: readonly Rewording[] = [
+  {
+    // The paths of internal modules are not public either.
+    file: 'test/processes/runtime/node-version.slow.test.ts',
+    texts: { '"\'./lib/runtime/process/': '"\'./lib/server/runtime/process/' },
+  },
+  ...DIFFERENCES.flatMap(({ masks = [] }) => masks),
+];
 
 /** Applies the rewordings to the source of a test file. Throws if one of them matches nothing. */
 export function reword(file: string, source: string, rewordings = REWORDINGS): string {
