@@ -41,6 +41,10 @@ export const REGRESSION_SEEDS: Readonly<Record<ClusterKind['name'], ReadonlyMap<
       [100_190, 'a check took a forced recovery for a leadership transfer'],
       [6_000_002, "a worker's late PUT changed delayMs, and the simulator's model missed it"],
       [
+        1_485_039_750,
+        'after accept-loss, a lost message was appended again at its old seq, and the checks took its result for a duplicate',
+      ],
+      [
         1_720_006_670,
         'a member that had lost its disk received an old member list naming only itself, and bootstrapped a second log',
       ],

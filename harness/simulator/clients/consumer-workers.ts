@@ -88,6 +88,8 @@ export class ConsumerWorkload {
   readonly #resultChecks: ResultChecks;
   /** By result text: the operation of its first append. Later appends of that text are retries. */
   readonly #operations = new Map<string, Operation>();
+  /** By result text: the idempotency key of its first append. */
+  readonly #firstKeys = new Map<string, string>();
   #ids = 0;
   #settlesAt = Number.POSITIVE_INFINITY;
   /** When a worker last received or reported anything, or got no response. */
@@ -205,9 +207,9 @@ export class ConsumerWorkload {
   }
 
   appendResult(delivery: Received): AppendClient {
-    const { model, id, message, idempotencyKey, logId, isReplayed } = delivery;
+    const { id, idempotencyKey, logId, isReplayed } = delivery;
     const { world } = this;
-    const text = resultText(model, id.seq, message);
+    const text = this.#nameResult(delivery);
     const operation = this.#operations.get(text) ?? world.linearizer.begin();
     this.#operations.set(text, operation);
     const inputs = { logId, replayedSeqs: isReplayed ? [id.seq] : [] };
@@ -215,6 +217,18 @@ export class ConsumerWorkload {
     const client = new AppendClient(world, [text], [idempotencyKey], 'majority', operation, extras);
     world.clients.push(client);
     return client;
+  }
+
+  /**
+   * After an accepted loss, a client's retry can put a lost message at its old seq. That is a new
+   * message with a new idempotency key, so its result needs a text of its own.
+   */
+  #nameResult({ model, id, message, idempotencyKey, logId }: Received): string {
+    const text = resultText(model, id.seq, message);
+    const firstKey = this.#firstKeys.get(text) ?? idempotencyKey;
+    this.#firstKeys.set(text, firstKey);
+    const isNewMessage = idempotencyKey !== firstKey && !this.world.checker.durability.holds(logId);
+    return isNewMessage ? `${text} ${idempotencyKey}` : text;
   }
 }
 
