@@ -54,8 +54,10 @@ for (const [kind, ids] of Object.entries({ 'a fixed': FIXED, 'an elected': ELECT
       await application.withBacklog(() => waitFor('its next job', () => worker.output !== before));
       await replaceSurvivor(reader);
       assert.equal((await backUp(t, members, newBackupPath(t))).logId, logId);
-      await application.accountFor(saved);
       assert.equal(worker.child.exitCode, null, worker.errors);
+      // A worker that keeps up may get every job, and `accountFor` waits for runs of the other worker.
+      worker.child.kill();
+      await application.accountFor(saved);
     });
 
     it('if an old member returns after a restore', async (t) => {

@@ -19,6 +19,14 @@ export const REWORDINGS: readonly Rewording[] = [
     file: 'test/processes/runtime/node-version.slow.test.ts',
     texts: { '"\'./lib/runtime/process/': '"\'./lib/server/runtime/process/' },
   },
+  {
+    // A race in the test: its Python worker may get every job, while it waits for runs of the other worker.
+    file: 'test/processes/backup/procedures.release.test.ts',
+    texts: {
+      'await application.accountFor(saved);\n      assert.equal(worker.child.exitCode, null, worker.errors);':
+        'assert.equal(worker.child.exitCode, null, worker.errors);\n      worker.child.kill();\n      await application.accountFor(saved);',
+    },
+  },
   ...DIFFERENCES.flatMap(({ masks = [] }) => masks),
 ];
 
