@@ -33,6 +33,9 @@ const COMMITS = {
   '0.10.0': '2c6b5be2',
 } as const;
 
+/** The commit of 0.11.0. */
+export const BASELINE = '8d2f9aac';
+
 export type Release = keyof typeof COMMITS;
 
 export const RELEASES = Object.keys(COMMITS) as readonly Release[];

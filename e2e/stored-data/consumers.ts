@@ -1,14 +1,14 @@
-/** Leaves consumers in every state with an earlier version, and resumes them with current nodes. */
+/** Leaves consumers in every state with an earlier build, and resumes them with current nodes. */
 
 import assert from 'node:assert/strict';
-import { dropAddedFields } from '../../../harness/releases/added-fields.ts';
-import { supports } from '../../../harness/releases/history.ts';
-import { assertStatus, type HasUrl, request } from '../../../harness/support/http/client.ts';
-import { ConsumerAt, type Delivery, LONG_POLL } from '../../../harness/support/http/consumers.ts';
-import { waitFor } from '../../../harness/support/wait.ts';
+import { dropAddedFields } from '../../harness/releases/added-fields.ts';
+import { assertStatus, type HasUrl, request } from '../../harness/support/http/client.ts';
+import { ConsumerAt, type Delivery, LONG_POLL } from '../../harness/support/http/consumers.ts';
+import { waitFor } from '../../harness/support/wait.ts';
+import type { Build } from './build.ts';
 
 const HOUR_MS = 3_600_000;
-/** No setting has its default. The filter matches the events of `StoredLog`. */
+/** No setting has its default. The filter matches the events of `fillLog`. */
 const SETTINGS = {
   tags: [['paid'], ['größe:1', 'order:1']],
   from: 1000,
@@ -30,14 +30,14 @@ const UNSTORED = [
 ];
 
 export interface StoredConsumers {
-  /** The result of `describeConsumers` at the earlier version. */
+  /** The result of `describeConsumers` at the earlier build. */
   readonly described: Awaited<ReturnType<typeof describeConsumers>>;
   readonly inFlight: Delivery;
   readonly dead: Delivery;
-  /** Whether the earlier version has stored when the nacked message is due. */
+  /** Whether the earlier build has stored when the nacked message is due. */
   readonly hasDueTime: boolean;
   readonly hasRateLimits: boolean;
-  /** A delivery from before a replay of its key, if the earlier version has replays. */
+  /** A delivery from before a replay of its key, if the earlier build has replays. */
   readonly beforeReplay: Delivery | null;
 }
 
@@ -106,7 +106,7 @@ async function assertRateIsLimited(master: HasUrl): Promise<void> {
 }
 
 /** Leaves one message acknowledged, one in flight, one delayed and one dead. */
-export async function writeConsumers(master: HasUrl, revision: string): Promise<StoredConsumers> {
+export async function writeConsumers(build: Build, master: HasUrl): Promise<StoredConsumers> {
   const billing = await new ConsumerAt(master, 'billing').create(SETTINGS);
   const deliveries = await billing.take({ max: 4 });
   const [acked, inFlight, delayed, failed] = deliveries as [Delivery, Delivery, Delivery, Delivery];
@@ -120,12 +120,12 @@ export async function writeConsumers(master: HasUrl, revision: string): Promise<
   await billing.take({ ack: [acked.id], nack, max: 0 });
   // It begins in the trimmed part, and so has skipped messages.
   await new ConsumerAt(master, 'audit').create({ from: 1 });
-  if (supports(revision, 'replicated-log-consumers/2')) await writeDelays(master);
-  const hasReplays = supports(revision, 'replicated-log-consumers/2 with round');
+  if (build.supports('replicated-log-consumers/2')) await writeDelays(master);
+  const hasReplays = build.supports('replicated-log-consumers/2 with round');
   const beforeReplay = hasReplays ? await writeReplay(master) : null;
-  if (supports(revision, 'replicated-log-consumers/2 with tagsAtPause'))
+  if (build.supports('replicated-log-consumers/2 with tagsAtPause'))
     await writePausedFilter(master);
-  const hasRateLimits = supports(revision, 'replicated-log-consumers/3');
+  const hasRateLimits = build.supports('replicated-log-consumers/3');
   if (hasRateLimits) {
     const limits = { orderBy: 'order:', maxPerMinute: 600, maxPerKeyPerMinute: 120 };
     await new ConsumerAt(master, 'limited').create(limits);
@@ -134,7 +134,7 @@ export async function writeConsumers(master: HasUrl, revision: string): Promise<
   await new ConsumerAt(master, 'live').create({ from: 'end' });
   const described = await describeConsumers(master);
   assert.equal(described.deadLetters.length, 1);
-  const hasDueTime = supports(revision, 'replicated-log-consumers/1 with due');
+  const hasDueTime = build.supports('replicated-log-consumers/1 with due');
   return { described, inFlight, dead, hasDueTime, hasRateLimits, beforeReplay };
 }
 
