@@ -34,7 +34,7 @@ export const DECISION_BUGS: FeatureBugs = {
       guarantee: 'A decision on a trimmed log warns',
     },
   },
-  'src/events.ts': {
+  'src/lib/sdk/events/event-log.ts': {
     'decide: EventLog drops readConcern': {
       text: 'decide(plain as DecideOptions,',
       replacement: 'decide({ ...plain, readConcern: undefined } as DecideOptions,',

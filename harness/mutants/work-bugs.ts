@@ -111,7 +111,7 @@ export const WORK_BUGS: FeatureBugs = {
       guarantee: 'A message that is no event is a dead letter at once',
     },
   },
-  'src/events.ts': {
+  'src/lib/sdk/events/event-log.ts': {
     'work: a 507 ends the worker': {
       text: '[WAITS_FOR_ROOM]: true',
       replacement: '[WAITS_FOR_ROOM]: false',

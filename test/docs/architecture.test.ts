@@ -67,6 +67,13 @@ describe(PAGE, () => {
     assert.deepEqual(shared.sort(), listFiles(PROTOCOL).sort());
   });
 
+  it('the libraries import no entry point, including types', () => {
+    for (const file of listFiles(/^src\/lib\/sdk\//)) {
+      for (const imported of IMPORTS.get(file) ?? [])
+        assert.match(imported.file, /^src\/lib\//, `${file} imports ${imported.file}`);
+    }
+  });
+
   it('the server imports from the libraries only to forward appends', () => {
     const imports = listFiles(SERVER).flatMap((file) => IMPORTS.get(file) ?? []);
     const imported = new Set(

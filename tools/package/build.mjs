@@ -24,7 +24,8 @@ const ADVICE = `In a clone, run npm ci first. To install globally from a git URL
   npm install -g "$(npm pack --silent ADDRESS)"`;
 
 /**
- * Other bundles must use the classes of `require('replicated-log')`, or `instanceof` would fail.
+ * The client of a test server must be an instance of the class in `require('replicated-log')`. The other bundles
+ * copy only error classes, which `instanceof` recognizes by their brand.
  * @type {import('esbuild').Plugin}
  */
 const EXTERNAL_CLIENT = {
@@ -64,8 +65,8 @@ async function build() {
   await removeComments('dist/lib/ui');
   await bundleExamples();
   await bundleCommonJs('client');
-  await bundleCommonJs('events', { plugins: [EXTERNAL_CLIENT] });
-  await bundleCommonJs('postgres', { plugins: [EXTERNAL_CLIENT] });
+  await bundleCommonJs('events');
+  await bundleCommonJs('postgres');
   await bundleCommonJs('testing', {
     plugins: [EXTERNAL_CLIENT],
     // Only this module uses its URL, to find the entry point of the nodes.

@@ -1,5 +1,5 @@
 /** Converts between events and messages: one flat JSON object, tagged with its type and then its own tags. */
-import type { Entry } from '../../../client.ts';
+import type { Entry } from '../client/responses.ts';
 import { type Awaitable, chain, isPromise, mapInOrder } from './awaitable.ts';
 import type { EventDefinition, EventDefinitions, Schema, Validation } from './definition.ts';
 import { InvalidEventError } from './invalid-event.ts';

@@ -1,9 +1,10 @@
 /** The option `onFinalFailure` of `work`. The worker's part is in `client/consume/final-failure.ts`. */
-import type { ConsumeOptions, Delivery } from '../../../client.ts';
+
 import { isIntegerIn, SETTINGS } from '../../protocol/consumers/settings.ts';
 import { formatValue } from '../client/arguments.ts';
 import { formatError, readProperty } from '../client/consume/error-text.ts';
 import { createUnreportedFailure, type FinalContext } from '../client/consume/final-failure.ts';
+import type { ConsumeOptions, Delivery } from '../client/consume/types.ts';
 import { FINAL_FAILURE, type InternalOptions } from '../client/consume/work-options.ts';
 
 type JobHandler = (job: Delivery) => unknown;

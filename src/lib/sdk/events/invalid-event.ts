@@ -1,6 +1,7 @@
 /** The error for an event or a stored message that does not fit the definitions. */
-import { PermanentError } from '../../../client.ts';
+
 import { brandErrors } from '../client/brand.ts';
+import { PermanentError } from '../client/consume/handler-errors.ts';
 import type { SchemaIssue } from './definition.ts';
 
 /** The most paths that a message lists. */

@@ -1,5 +1,7 @@
 /** Postpones the jobs for which a worker has no handler, until another worker has had an hour to appear. */
-import { type ConsumeOptions, type Delivery, Snooze } from '../../../client.ts';
+
+import { Snooze } from '../client/consume/handler-errors.ts';
+import type { ConsumeOptions, Delivery } from '../client/consume/types.ts';
 import { TYPE_LENGTH_MAX } from './invalid-event.ts';
 
 const SNOOZE_MS = 2000;

@@ -1,6 +1,8 @@
 /** The options that `EventLog` adds to those of the client, and their translation into tags. */
-import type { Entry, TagFilter, Tags } from '../../../client.ts';
+
 import { listOptionNames, type Method } from '../client/option-names.ts';
+import type { Entry } from '../client/responses.ts';
+import type { TagFilter, Tags } from '../client/tags.ts';
 import type { Codec, Encoded, EncodedEvent } from './codec.ts';
 import type { InvalidEventError } from './invalid-event.ts';
 

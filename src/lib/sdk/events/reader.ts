@@ -1,5 +1,5 @@
 /** Decodes the entries of reads and tails. */
-import type { Entry, TailBatch, TailEntry } from '../../../client.ts';
+import type { Entry, TailBatch, TailEntry } from '../client/responses.ts';
 import { type Awaitable, chain, isPromise } from './awaitable.ts';
 import type { Codec } from './codec.ts';
 import { InvalidEventError } from './invalid-event.ts';

@@ -2,16 +2,17 @@
  * One call of `schedule`. Each pass reads the newest tick, and then either waits for the next or appends
  * it. The append is conditional on that read, so copies need no leader, and tick times only increase.
  */
+
+import { rejectUnknownOptions, requireFunction, requireSignal } from '../client/arguments.ts';
+import { warnOnRejection } from '../client/callbacks.ts';
+import { CancelScope } from '../client/cancel-scope.ts';
 import {
   ConflictError,
   LogResetError,
   NoAnswerError,
   ProblemError,
   TrimmedError,
-} from '../../../client.ts';
-import { rejectUnknownOptions, requireFunction, requireSignal } from '../client/arguments.ts';
-import { warnOnRejection } from '../client/callbacks.ts';
-import { CancelScope } from '../client/cancel-scope.ts';
+} from '../client/errors.ts';
 import { emitWarning } from '../client/stall-warning.ts';
 import type { Codec, EncodedEvent } from './codec.ts';
 import { toTracedDecision } from './handler.ts';

@@ -1,5 +1,8 @@
 /** The ticks of one schedule in the log: reads the newest, and appends the next unless another has arrived. */
-import type { Entry, ProblemError, ReplicatedLogClient } from '../../../client.ts';
+
+import type { ReplicatedLogClient } from '../client/client.ts';
+import type { ProblemError } from '../client/errors.ts';
+import type { Entry } from '../client/responses.ts';
 
 const NAME_PREFIX = 'schedule:';
 /** The rules for tags. The client would report a broken one as an error in an option `tags`. */

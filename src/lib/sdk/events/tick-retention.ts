@@ -1,5 +1,6 @@
 /** The master's retention limits, and what they imply for ticks that are not in the log. */
-import type { MasterHealth, ReplicatedLogClient } from '../../../client.ts';
+import type { MasterHealth } from '../client/admin/health.ts';
+import type { ReplicatedLogClient } from '../client/client.ts';
 
 /** A schedule tolerates clocks that differ by this much, in ms. */
 export const CLOCK_SKEW_MS_MAX = 60_000;

@@ -1,5 +1,5 @@
 /** Turns the handlers of `work`, one for each event type, into one handler of messages. */
-import type { ConsumeOptions, Delivery, HandlerContext } from '../../../client.ts';
+
 import {
   formatValue,
   requireFunction,
@@ -7,6 +7,7 @@ import {
   requireSignal,
 } from '../client/arguments.ts';
 import { addLazySignal } from '../client/consume/lazy-signal.ts';
+import type { ConsumeOptions, Delivery, HandlerContext } from '../client/consume/types.ts';
 import { listOptionNames } from '../client/option-names.ts';
 import { type Awaitable, chain, isPromise } from './awaitable.ts';
 import { type AnyEvent, type Codec, type Encoded, isMatchedByOwnTag, parseEvent } from './codec.ts';

@@ -1,6 +1,10 @@
 /** Appends encoded events: in call order, in a producer span, and without the trace defeating an idempotency key. */
-import type { AppendOptions, ProblemError, Receipt, ReplicatedLogClient } from '../../../client.ts';
+
 import { CancelScope } from '../client/cancel-scope.ts';
+import type { ReplicatedLogClient } from '../client/client.ts';
+import type { ProblemError } from '../client/errors.ts';
+import type { AppendOptions } from '../client/options.ts';
+import type { Receipt } from '../client/responses.ts';
 import { type Awaitable, isPromise } from './awaitable.ts';
 import { type Encoded, toDecision } from './codec.ts';
 import { addTags } from './options.ts';

@@ -2,8 +2,10 @@
  * Appends a batch of rows in order, each under its own key. Any number of relays may do so at once: all send the
  * same rows in the same order, and the keys drop the repeats.
  */
-import { ProblemError, type ReplicatedLogClient } from '../../../client.ts';
+
 import type { CancelScope } from '../client/cancel-scope.ts';
+import type { ReplicatedLogClient } from '../client/client.ts';
+import { ProblemError } from '../client/errors.ts';
 import { type Body, decodeBody } from './content.ts';
 import type { Row } from './relay-store.ts';
 

@@ -2,9 +2,10 @@
  * Validates what the application adds, and converts it to and from the text of a row. That text is ASCII without
  * NUL, so any string survives in a database of any encoding.
  */
-import type { Decision, Tags } from '../../../client.ts';
+
 import { BATCH_MESSAGES_MAX } from '../../protocol/limits.ts';
-import { copyTags } from '../client/tags.ts';
+import type { Decision } from '../client/decide.ts';
+import { copyTags, type Tags } from '../client/tags.ts';
 
 /** Even if each character is escaped, a name fits into an index entry. */
 const NAME_LENGTH_MAX = 255;

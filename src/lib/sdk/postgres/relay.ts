@@ -4,8 +4,9 @@
  */
 
 import { randomUUID } from 'node:crypto';
-import { ConflictError, type ReadOptions } from '../../../client.ts';
 import { CancelScope } from '../client/cancel-scope.ts';
+import { ConflictError } from '../client/errors.ts';
+import type { ReadOptions } from '../client/options.ts';
 import { emitWarning } from '../client/stall-warning.ts';
 import { appendRows, hasRow, type Log } from './append-rows.ts';
 import { CommitWatch } from './commit-watch.ts';

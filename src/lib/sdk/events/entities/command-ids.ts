@@ -3,8 +3,9 @@
  * is in its `SeenIds`, and is looked up. An id in a later event is found by the read that catches up, and
  * no outcome is reported without that read or an append that such an event would have rejected.
  */
-import type { Entry } from '../../../../client.ts';
+
 import { ALTERNATIVES_MAX } from '../../../protocol/tags/tags.ts';
+import type { Entry } from '../../client/responses.ts';
 import { isPromise, mapInOrder } from '../awaitable.ts';
 import type { Command } from './command.ts';
 import { buildIdTag, readDuplicateReceipt, readHashWord } from './command-tags.ts';

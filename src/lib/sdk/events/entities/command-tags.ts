@@ -2,8 +2,9 @@
  * The stored form of a `commandId`, which all versions must keep. For each entity of a command, its first
  * event has `command-id:HASH`. In a command of several events, that event also has `command-part:N/COUNT`.
  */
-import type { Entry } from '../../../../client.ts';
+
 import { CRYPTO } from '../../client/builtins.ts';
+import type { Entry } from '../../client/responses.ts';
 import type { Awaitable } from '../awaitable.ts';
 import type { CommandReceipt } from './types.ts';
 

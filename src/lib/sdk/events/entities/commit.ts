@@ -1,6 +1,8 @@
 /** Appends the events of a draft, on the condition that its entities have no newer event, and handles the outcome. */
-import { ConflictError, ProblemError, type Receipt } from '../../../../client.ts';
+
 import { advancePosition } from '../../../protocol/reads/event-id-format.ts';
+import { ConflictError, ProblemError } from '../../client/errors.ts';
+import type { Receipt } from '../../client/responses.ts';
 import { type EncodedEvent, toDecision } from '../codec.ts';
 import { type CommandIds, noteSentIds } from './command-ids.ts';
 import type { Cycle } from './cycle.ts';

@@ -1,5 +1,5 @@
 /** The inputs of a decision cycle, which its steps share. `run-cycle.ts` has the order of the steps. */
-import type { ReplicatedLogClient } from '../../../../client.ts';
+import type { ReplicatedLogClient } from '../../client/client.ts';
 import type { Codec } from '../codec.ts';
 import type { Tracing } from '../tracing.ts';
 import type { Command } from './command.ts';

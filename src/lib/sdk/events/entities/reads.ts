@@ -1,5 +1,5 @@
 /** The linearizable reads of a cycle, both to catch up and to look up command ids. */
-import { TrimmedError } from '../../../../client.ts';
+import { TrimmedError } from '../../client/errors.ts';
 import type { Cycle } from './cycle.ts';
 
 /**

@@ -4,9 +4,9 @@
  * there is no deadlock, and no starvation within a process.
  */
 
-import { ConflictError } from '../../../../client.ts';
 import { ALTERNATIVES_MAX } from '../../../protocol/tags/tags.ts';
 import { ConflictThrottle } from '../../client/decision-warnings.ts';
+import { ConflictError } from '../../client/errors.ts';
 import { nextTurn, sleepRealMs } from '../../client/real-timers.ts';
 import { emitWarning } from '../../client/stall-warning.ts';
 import { isRenderEnd } from '../../client/static-render.ts';

@@ -1,5 +1,6 @@
 /** The public types of entities. */
-import type { CallOptions, Entry } from '../../../../client.ts';
+import type { CallOptions } from '../../client/options.ts';
+import type { Entry } from '../../client/responses.ts';
 import type { EventInput, EventOf } from '../definition.ts';
 import type { InvalidEventError } from '../invalid-event.ts';
 

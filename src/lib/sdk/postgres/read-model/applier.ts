@@ -1,7 +1,8 @@
 /** Runs the application's transactions. Only the stored checkpoint shows whether one has committed. */
-import type { Entry } from '../../../../client.ts';
+
 import { CancelScope } from '../../client/cancel-scope.ts';
 import { formatError } from '../../client/consume/error-text.ts';
+import type { Entry } from '../../client/responses.ts';
 import { emitWarning } from '../../client/stall-warning.ts';
 import { type Driver, findSqlState, listCauses, requireDriver } from '../database.ts';
 import { END_TRANSACTION } from '../sessions.ts';

@@ -2,7 +2,8 @@
  * Divides a read into transactions that never end inside an atomic append. Nodes do not report where an append
  * ends, but its entries share their time, and a committed read never ends inside an append that has a key.
  */
-import type { CurrentBatch, Entry } from '../../../../client.ts';
+import type { CurrentBatch } from '../../client/read/read-current.ts';
+import type { Entry } from '../../client/responses.ts';
 import type { Checkpoint } from './checkpoint-store.ts';
 
 const BATCH_CHARACTERS_MAX = 16_000_000;

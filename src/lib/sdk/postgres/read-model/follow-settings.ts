@@ -1,11 +1,12 @@
 /** Checks the arguments of `project` and `follow`, and applies their defaults. */
-import type { Entry } from '../../../../client.ts';
+
 import {
   requireFunction,
   requireInteger,
   requireOptions,
   requireSignal,
 } from '../../client/arguments.ts';
+import type { Entry } from '../../client/responses.ts';
 import { InvalidEventError } from '../../events/invalid-event.ts';
 import type { FollowOptions } from './types.ts';
 

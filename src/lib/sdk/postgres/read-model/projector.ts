@@ -1,6 +1,7 @@
 /** The transactions of `project`. A failure closes the connection, which rolls back and cannot time out. */
-import type { Entry } from '../../../../client.ts';
+
 import type { CancelScope } from '../../client/cancel-scope.ts';
+import type { Entry } from '../../client/responses.ts';
 import { emitWarning } from '../../client/stall-warning.ts';
 import type { Driver } from '../database.ts';
 import { LEAKED_TRANSACTION } from '../sessions.ts';

@@ -1,10 +1,13 @@
 /** The public calls of a read model, with the checks of their arguments. */
-import type { CallOptions, ReplicatedLogClient } from '../../../../client.ts';
-import type { EventDefinitions, EventEntry, EventLog, EventOf } from '../../../../events.ts';
+
 import { requireInteger, requireOptions, requireSignal } from '../../client/arguments.ts';
 import { CancelScope } from '../../client/cancel-scope.ts';
+import type { ReplicatedLogClient } from '../../client/client.ts';
+import type { CallOptions } from '../../client/options.ts';
 import { emitWarning } from '../../client/stall-warning.ts';
 import { copyFilter } from '../../client/tags.ts';
+import type { EventDefinitions, EventOf } from '../../events/definition.ts';
+import type { EventEntry, EventLog } from '../../events/event-log.ts';
 import { type Driver, explainTimeout, requireDriver } from '../database.ts';
 import { findQueryTimeoutMs, isPostgresJs3 } from '../pool.ts';
 import { nameTables } from '../table.ts';

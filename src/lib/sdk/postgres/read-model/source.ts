@@ -1,15 +1,14 @@
 /** Reads the entries after a checkpoint, and verifies that the log still has the history before it. */
-import {
-  type CurrentBatch,
-  type Entry,
-  type ReplicatedLogClient,
-  TrimmedError,
-} from '../../../../client.ts';
+
 import {
   continuesPosition,
   isSameEntry,
   splitEventId,
 } from '../../../protocol/reads/event-id-format.ts';
+import type { ReplicatedLogClient } from '../../client/client.ts';
+import { TrimmedError } from '../../client/errors.ts';
+import type { CurrentBatch } from '../../client/read/read-current.ts';
+import type { Entry } from '../../client/responses.ts';
 import type { TagLists } from '../../client/tags.ts';
 import type { Checkpoint } from './checkpoint-store.ts';
 import { ReadModelError } from './error.ts';

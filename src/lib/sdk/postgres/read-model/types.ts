@@ -1,6 +1,7 @@
 /** The public types of read models. */
-import type { Entry, TagFilter } from '../../../../client.ts';
-import type { InvalidEventError } from '../../../../events.ts';
+import type { Entry } from '../../client/responses.ts';
+import type { TagFilter } from '../../client/tags.ts';
+import type { InvalidEventError } from '../../events/invalid-event.ts';
 import type { Driver } from '../database.ts';
 
 export interface ReadModelOptions {
