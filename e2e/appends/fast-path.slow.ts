@@ -9,7 +9,7 @@ import { isInDepth } from '../../harness/support/depth.ts';
 import { HttpProblem } from '../../src/lib/protocol/problems.ts';
 import type { Frame } from '../../src/lib/server/core/rpc.ts';
 import { type AppendBody, parseAppend, readAppend } from '../../src/lib/server/wire/append-body.ts';
-import { parseJson } from '../../src/lib/server/wire/fields.ts';
+import { parseJson, parsePeerJson } from '../../src/lib/server/wire/fields.ts';
 import { parseFrame, readFrame } from '../../src/lib/server/wire/frame.ts';
 import { findMessages } from '../../src/lib/server/wire/json-fast-path.ts';
 
@@ -167,14 +167,14 @@ const DECODERS = [
     what: 'frames',
     bodyOf: (seed: number) => new Bodies(seed).frame(),
     quick: readFrame,
-    thorough: (bytes: Uint8Array) => parseFrame(parseJson(bytes)),
+    thorough: (bytes: Uint8Array) => parseFrame(parsePeerJson(bytes)),
   },
   {
     what: 'frames with keys',
     cases: 15_000,
     bodyOf: (seed: number) => new Bodies(seed).keyedFrame(),
     quick: readFrame,
-    thorough: (bytes: Uint8Array) => parseFrame(parseJson(bytes)),
+    thorough: (bytes: Uint8Array) => parseFrame(parsePeerJson(bytes)),
   },
 ];
 

@@ -12,6 +12,7 @@ import {
   untilLogged,
 } from '../../harness/streams/gateway.ts';
 import { startCluster } from '../../harness/support/nodes/local.ts';
+import { NOT_TEXT } from '../../harness/support/not-text.ts';
 import { waitFor } from '../../harness/support/wait.ts';
 
 async function startAndConnect(t: TestContext, args: readonly string[] = [], variables = {}) {
@@ -297,6 +298,23 @@ describe('replicated-log streams', () => {
     for (const path of ['/b', '/a']) await send('DELETE', path);
     await send('PUT', '/a', `[${values}]`, json);
     assert.equal((await send('GET', `/a?offset=${offset}`)).summary, '410 old-offset');
+  });
+
+  it('accepts only UTF-8 text in a JSON stream, and any bytes in another', async (t) => {
+    const gateway = await startGateway(t, [(await startCluster(t, { count: 0 })).master]);
+    const send = senderTo(gateway);
+    for (const [name, encode] of Object.entries(NOT_TEXT)) {
+      const path = `/${encodeURIComponent(name)}`;
+      const body = encode('"a"');
+      const { summary, text } = await send('PUT', path, body, {
+        'content-type': 'application/json',
+      });
+      assert.equal(summary, '400 bad-request', name);
+      assert.match(text, /save it as UTF-8/);
+      await send('PUT', path, body, { 'content-type': 'text/plain' });
+      const stored = await (await fetch(gateway.url + path)).arrayBuffer();
+      assert.deepEqual(Buffer.from(stored), body);
+    }
   });
 
   it('expires an idle stream, and returns 404 to its waiting reader', async (t) => {

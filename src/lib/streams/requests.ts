@@ -2,8 +2,8 @@
  * Parses request headers and bodies into commands, and formats the response headers that describe a
  * stream.
  */
-import { isUtf8 } from 'node:buffer';
 import { isDate } from '../protocol/encoding/parse-time.ts';
+import { decodeText, describeInvalidJson } from '../protocol/encoding/text.ts';
 import type { Append, Create, Limits, Offset, Producer } from './commands.ts';
 import { badRequest, type Outcome, RequestError } from './outcome.ts';
 import { parsePreconditions } from './preconditions.ts';
@@ -128,15 +128,13 @@ export function toStoredData(command: Create | Append, bytes: Buffer): Buffer {
   if (type === undefined && (op === 'append' || command.fork))
     throw badRequest('a body requires a Content-Type');
   if (type === undefined || !isJson(type)) return bytes;
-  // Some editors start a file with a byte order mark.
-  const text = bytes.toString().replace(/^\uFEFF/, '');
+  const text = decodeText(bytes, (reason) => badRequest(`the body ${reason}`));
   let value: unknown;
   try {
     value = JSON.parse(text);
   } catch (error) {
-    throw badRequest(`the body is not JSON: ${(error as Error).message}`);
+    throw badRequest(describeInvalidJson(error as Error));
   }
-  if (!isUtf8(bytes)) throw badRequest('JSON must be UTF-8');
   const values = Array.isArray(value) ? text.trim().slice(1, -1).trim() : text.trim();
   if (values === '' && op === 'append') throw badRequest('cannot append an empty JSON array');
   return Buffer.from(values && `${values},`);

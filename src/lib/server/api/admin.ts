@@ -18,12 +18,10 @@ import { type NodePort, requireMaster } from './ports.ts';
 export function adminRoutes(port: NodePort): Route[] {
   return [
     route('POST', '/handover', 'cluster', JSON_ONLY, (context) =>
-      readFields(context, 'POST /handover', "to='b'", ({ to }) =>
-        handleHandover(port, context, to),
-      ),
+      readFields(context, 'POST /handover', ({ to }) => handleHandover(port, context, to)),
     ),
     route('POST', '/recovery', 'cluster', JSON_ONLY, (context) =>
-      readFields(context, 'POST /recovery', 'acceptLoss=$true', ({ acceptLoss }) =>
+      readFields(context, 'POST /recovery', ({ acceptLoss }) =>
         handleRecovery(port, context, acceptLoss),
       ),
     ),
@@ -34,7 +32,6 @@ export function adminRoutes(port: NodePort): Route[] {
 function readFields(
   context: RequestContext,
   route: BodyOf,
-  example: string,
   onFields: (fields: Fields) => Promise<void>,
 ): void | Promise<void> {
   const { req } = context;
@@ -43,7 +40,7 @@ function readFields(
   // CSRF protection: a cross-site page can send a POST without a body, but cannot send JSON. So
   // browsers must send JSON.
   if (!hasBody && !isBrowser(req)) return onFields({});
-  readJsonBody(context, SMALL_BODY_BYTES_MAX, example, (body) =>
+  readJsonBody(context, SMALL_BODY_BYTES_MAX, (body) =>
     onFields(body.length === 0 ? {} : requireObject(parseJson(body), route)),
   );
 }

@@ -46,7 +46,7 @@ export function membersRoutes(port: NodePort, hasClusterToken: boolean): Route[]
     { ...route('PUT', '/members/{}', 'cluster', JSON_ONLY, change(true)), isConditional: true },
     { ...route('DELETE', '/members/{}', 'cluster', JSON_ONLY, change(false)), isConditional: true },
     route('POST', '/readers', 'cluster', JSON_ONLY, (context) => {
-      readJsonBody(context, SMALL_BODY_BYTES_MAX, "id='r1'; bootId='1'; port=8081", (body) =>
+      readJsonBody(context, SMALL_BODY_BYTES_MAX, (body) =>
         join(port, context, parseJoinRequest(body), hasClusterToken),
       );
     }),

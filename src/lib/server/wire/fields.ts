@@ -5,14 +5,12 @@
  */
 
 import { SETTING_NAMES } from '../../protocol/consumers/settings.ts';
+import { decodeText, describeInvalidJson } from '../../protocol/encoding/text.ts';
 import { PEER_NAME_LENGTH_MAX } from '../../protocol/limits.ts';
 import { HttpProblem } from '../../protocol/problems.ts';
 import { EPOCH_MAX } from '../core/ballot.ts';
 import { findDuplicateName } from './duplicate-keys.ts';
-import { jsonHintFor } from './json-hints.ts';
 import { isWithinJsonLimits } from './json-limits.ts';
-
-const utf8 = new TextDecoder('utf-8', { fatal: true });
 
 /** The fields of a JSON object, not yet validated. */
 export type Fields = Readonly<Record<string, unknown>>;
@@ -21,55 +19,29 @@ export type Fields = Readonly<Record<string, unknown>>;
  * Parses UTF-8 JSON. Throws 400 `bad-json` if it is invalid, and 400 `bad-request` if it has too
  * many values or a duplicate top-level field.
  */
-export function parseJson(bytes: Uint8Array): unknown {
+export function parseJson(bytes: Uint8Array, describeError = describeInvalidJson): unknown {
+  const text = decodeText(bytes, toEncodingProblem);
   if (!isWithinJsonLimits(bytes)) throw badRequest('the body has too many values');
-  const text = decode(utf8, bytes);
-  const value = parseText(text);
+  let value: unknown;
+  try {
+    value = JSON.parse(text);
+  } catch (error) {
+    throw new HttpProblem('bad-json', describeError(error as Error));
+  }
   const isObject = typeof value === 'object' && value !== null && !Array.isArray(value);
-  const duplicate = isObject ? findDuplicateName(text, bytes, value) : null;
+  const duplicate = isObject ? findDuplicateName(text, bytes, value as object) : null;
   if (duplicate !== null) throw badRequest(`field '${duplicate.slice(0, 100)}' is given twice`);
   return value;
 }
 
-function parseText(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch (error) {
-    // The engine's message quotes the body, which must not end up in the log of the sending peer.
-    const position = /at position \d+/.exec((error as Error).message)?.[0] ?? 'or it is incomplete';
-    const mistake = jsonHintFor(text);
-    const cause = mistake === null ? `, ${position}` : `: ${mistake}`;
-    throw new HttpProblem('bad-json', `the body is not valid JSON${cause}`);
-  }
+/** Like `parseJson`, without the parser's message: it can quote a message, and nodes log the errors of frames. */
+export function parsePeerJson(bytes: Uint8Array): unknown {
+  return parseJson(bytes, () => 'the body is not valid JSON');
 }
 
-/**
- * Converts a UTF-16 body, as Windows programs save it, to UTF-8; returns any other body unchanged.
- * JSON starts with an ASCII character, so in UTF-16 one of its first two bytes is zero.
- */
-export function toUtf8(bytes: Uint8Array): Uint8Array {
-  const start = hasUtf16Bom(bytes) ? 2 : 0;
-  const [firstByte, secondByte] = [bytes[start], bytes[start + 1]];
-  if (firstByte !== 0 && secondByte !== 0) return bytes;
-  const order = firstByte === 0 ? 'utf-16be' : 'utf-16le';
-  return Buffer.from(decode(new TextDecoder(order, { fatal: true }), bytes));
-}
-
-/** Whether the bytes start with a UTF-16 byte order mark. */
-function hasUtf16Bom(bytes: Uint8Array): boolean {
-  const first = bytes[0] as number;
-  return first >= 0xfe && first + (bytes[1] as number) === 0xfe + 0xff;
-}
-
-function decode(decoder: Pick<typeof utf8, 'decode'>, bytes: Uint8Array): string {
-  try {
-    return decoder.decode(bytes);
-  } catch {
-    const reason = hasUtf16Bom(bytes)
-      ? 'it is UTF-16, which curl -d truncates; save it as UTF-8'
-      : 'it has another encoding; save it as UTF-8, and in PowerShell end the -ContentType with ;charset=utf-8';
-    throw new HttpProblem('bad-json', `the body is not valid UTF-8: ${reason}`);
-  }
+function toEncodingProblem(reason: string): HttpProblem {
+  const advice = 'in PowerShell end the -ContentType with ;charset=utf-8';
+  return new HttpProblem('bad-json', `the body ${reason}, and ${advice}`);
 }
 
 /** Parses a JSON object; null if the bytes are anything else. */

@@ -26,7 +26,7 @@ import {
   isSeq,
   isWithin,
   isWriter,
-  parseJson,
+  parsePeerJson,
   requireObject,
 } from './fields.ts';
 import { epochsJson, parseEpochs } from './frame-epochs.ts';
@@ -155,7 +155,7 @@ export function readFrame(bytes: Uint8Array): Frame {
   if (keyed !== null) return keyed;
   const found = findMessages(bytes);
   if (found === null || !found.isList || found.ends.length > FRAME_MESSAGES_ACCEPTED_MAX) {
-    return parseFrame(parseJson(bytes));
+    return parseFrame(parsePeerJson(bytes));
   }
   return validateFrame(found.fields, found.pack());
 }
@@ -173,7 +173,7 @@ function readAroundTable(bytes: Uint8Array): Frame | null {
   const table = decodeTable(line.subarray(start, end), ESCAPED_JSON);
   if (table === null) return null;
   const rest = Buffer.concat([line.subarray(0, start), line.subarray(end)]);
-  const { consumers, ...fields } = requireObject(parseJson(rest));
+  const { consumers, ...fields } = requireObject(parsePeerJson(rest));
   return consumers === '' ? { ...validateFrame(fields, null), consumers: table } : null;
 }
 
@@ -208,7 +208,7 @@ function membersFrom(bytes: Uint8Array, start: number): Fields | null {
     return bytes[start] === CLOSE_OBJECT && start === bytes.length - 1 ? {} : null;
   bytes[start] = OPEN_OBJECT;
   try {
-    const members = parseJson(bytes.subarray(start)) as Fields;
+    const members = parsePeerJson(bytes.subarray(start)) as Fields;
     return Object.keys(members).length === 0 ? null : members;
   } catch {
     return null;

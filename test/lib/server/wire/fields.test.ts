@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { bytes, itRejects } from '../../../../harness/server/wire/rejection-tables.ts';
-import { parseJson, requireObject, toUtf8 } from '../../../../src/lib/server/wire/fields.ts';
+import { parseJson, requireObject } from '../../../../src/lib/server/wire/fields.ts';
+import { readFrame } from '../../../../src/lib/server/wire/frame.ts';
 
 describe('parseJson', () => {
   const parse = (text: string) => parseJson(bytes(text));
@@ -15,6 +16,10 @@ describe('parseJson', () => {
     const expected = { problem: 'bad-json', message: /not valid UTF-8/ };
     assert.throws(() => parseJson(Uint8Array.of(0x22, 0xc3, 0x22)), expected);
     assert.equal(parse('"é"'), 'é');
+  });
+
+  it("reports the parser's message", () => {
+    assert.throws(() => parse('{"message":Hello}'), /not valid JSON: .*Unexpected .*Hello/);
   });
 
   const [first, again] = [
@@ -39,27 +44,11 @@ describe('parseJson', () => {
   }
 });
 
-describe('toUtf8', () => {
-  it('converts UTF-16 in either byte order, with or without a byte order mark', () => {
-    const text = '{"a":"é漢"}';
-    const little = Buffer.from(text, 'utf16le');
-    const marked = Buffer.concat([Buffer.from([0xff, 0xfe]), little]);
-    for (const sent of [little, marked]) {
-      assert.equal(Buffer.from(toUtf8(sent)).toString(), text);
-      assert.equal(Buffer.from(toUtf8(Buffer.from(sent).swap16())).toString(), text);
-    }
+describe('a frame that is not JSON', () => {
+  it('gets an error that quotes none of it, because nodes log that error', () => {
+    const expected = { problem: 'bad-json', message: 'the body is not valid JSON' };
+    assert.throws(() => readFrame(bytes('{"messages":["a",secret]}')), expected);
   });
-
-  it('returns UTF-8 unchanged', () => {
-    for (const sent of ['', '1', '{"a":"é漢"}', '\ufeff{}'].map(bytes)) {
-      assert.equal(toUtf8(sent), sent);
-    }
-  });
-
-  // What is left of UTF-16 after `curl -d`.
-  const rest = Buffer.from('\xff\xfe{"a":1}', 'latin1');
-  const parse = (sent: Uint8Array) => parseJson(toUtf8(sent));
-  itRejects(parse, 'bad-json', [[/UTF-16.*curl -d/, rest, rest.subarray(0, 3)]]);
 });
 
 describe('requireObject', () => {

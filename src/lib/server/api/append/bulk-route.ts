@@ -6,7 +6,7 @@
 import { parseProblemName, resultLine } from '../../../protocol/appends/append-result.ts';
 import { NDJSON } from '../../../protocol/appends/bulk-request.ts';
 import { APPEND_BODY_BYTES_MAX } from '../../../protocol/limits.ts';
-import { type RequestContext, send } from '../../http/inbound/request-context.ts';
+import { type RequestContext, send, writeHead } from '../../http/inbound/request-context.ts';
 import { type Route, route } from '../../http/inbound/server.ts';
 import { readBulk } from '../../wire/append-body.ts';
 import { readJsonBody } from '../json-body.ts';
@@ -32,7 +32,7 @@ export function bulkRoute(pipeline: AppendPipeline): Route {
     if (context.req.headers['content-type'] === NDJSON)
       return new BulkStreamRequest(pipeline, context).listen(pipeline.port.stopping);
     const headers = parseAppendHeaders(context.req.headers);
-    readJsonBody(context, APPEND_BODY_BYTES_MAX, "messages=@('Hello'); keys=@('1')", (bytes) => {
+    readJsonBody(context, APPEND_BODY_BYTES_MAX, (bytes) => {
       const bulk = buildBulkAppend(readBulk(bytes), headers, context, context);
       const submission = pipeline.submit(bulk, new BulkResponse(bulk));
       context.res.once('close', () => submission.cancel());
@@ -85,7 +85,7 @@ class BulkResponse implements ResultSink {
   #write(): void {
     const { res } = this.#context;
     if (res.destroyed) return;
-    if (!res.headersSent) res.writeHead(200, this.#headers()).flushHeaders();
+    if (!res.headersSent) writeHead(res, 200, this.#headers()).flushHeaders();
     if (this.#lines !== '') res.write(this.#lines);
     this.#lines = '';
   }

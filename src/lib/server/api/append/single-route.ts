@@ -17,7 +17,7 @@ export function singleRoute(pipeline: AppendPipeline): Route {
     const { req, res } = context;
     const key = parseIdempotencyKey(req);
     const headers = parseAppendHeaders(req.headers);
-    readJsonBody(context, appendBodyBytesMax(messageBytesMax), "message='Hello'; w=2", (bytes) => {
+    readJsonBody(context, appendBodyBytesMax(messageBytesMax), (bytes) => {
       // The master's limit applies, not the limit of the forwarding node.
       const limit = pipeline.shouldForward(context) ? MESSAGE_BYTES_CEILING : messageBytesMax;
       const { messages, isBatch, w, expectedLength, conditions } = readAppend(bytes, limit);
