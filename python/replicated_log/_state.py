@@ -6,11 +6,11 @@ from ._connections import _ConnectionPool
 
 
 class _ClientState:
-    """Put new private state here, because any new attribute of `Log` can collide with one of a program's subclass."""
+    """The state that `Log` shares with the modules that implement its calls."""
 
-    def __init__(self) -> None:
-        self.raises_on_timeout = False
-        self.pool: _ConnectionPool | None = None  # None for the process's default pool.
+    def __init__(self, raises_on_timeout: bool, pool: _ConnectionPool | None) -> None:
+        self.raises_on_timeout = raises_on_timeout
+        self.pool = pool  # None for the process's default pool.
         self.written: tuple[str | None, int] = None, 0  # The log id and the highest seq of this client's appends.
         self.has_warned_of_trim = False
         self.has_warned_of_stale_history = False

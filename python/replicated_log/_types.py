@@ -81,7 +81,7 @@ class _EntryFields(TypedDict):
 
 
 class Entry(_EntryFields, total=False):
-    """A message in the log. It lacks `tags` if it has none, and `time` if an older version has appended it."""
+    """A message in the log. It lacks `tags` if it has none, and `time` if it was stored without one."""
 
     time: str
     tags: list[str]
@@ -143,6 +143,8 @@ class _ConsumerFields(_FromSetting):
     holdRetention: bool
     delayMs: int
     retryMs: int
+    maxPerMinute: int
+    maxPerKeyPerMinute: int
     paused: bool
     backlog: int
     delayed: int
@@ -151,6 +153,7 @@ class _ConsumerFields(_FromSetting):
     acked: int
     skipped: int
     lagMs: int
+    oldestUnfinishedMs: int
 
 
 class ConsumerInfo(_ConsumerFields, total=False):
@@ -158,9 +161,6 @@ class ConsumerInfo(_ConsumerFields, total=False):
 
     stopped: str
     filterChanges: int  # Absent if the filter was never replaced.
-    maxPerMinute: int  # The limits are absent if the node is of an older version.
-    maxPerKeyPerMinute: int
-    oldestUnfinishedMs: int  # Absent if the node is of an older version.
     readyLagMs: int  # This field and the next four are only in the status from the master.
     lastPullAgoMs: int
     retrying: int
@@ -222,4 +222,4 @@ _Delivery = TypeVar("_Delivery", Delivery, _Json)
 class Page(List[str]):
     """The result of a read. Pass its `position` as the `after` of `follow` or of an `unless`."""
 
-    position: str | None = None  # None if the node is of an older version.
+    position: str | None = None  # None if a proxy has removed the header `Log-Position`.

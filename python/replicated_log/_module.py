@@ -1,0 +1,34 @@
+"""Handles assignments to the module, such as `replicated_log.WAIT_S = 10`."""
+
+from __future__ import annotations
+
+import importlib
+import sys
+from types import ModuleType
+from typing import Any
+
+from ._frames import _namespaces
+
+
+def _guard_assignments(exports: dict[str, Any]) -> None:
+    """Makes the module with these globals reject a name that it lacks, because the assignment would have no effect."""
+    names = frozenset(exports)
+
+    class Module(ModuleType):
+        def __setattr__(self, name: str, value: object) -> None:
+            # Imports and reloads set only names with an underscore. A mock may replace any existing name.
+            if name not in names and not name.startswith("_"):
+                text = f"module {self.__name__!r} has no setting {name!r}"
+                raise AttributeError(f"{text}; its settings are WAIT_S, TAIL_IDLE_S and WRONG_NODE")
+            super().__setattr__(name, value)
+            for namespace in _namespaces:
+                if name in namespace and not name.startswith("__"):
+                    namespace[name] = value
+
+        def __reduce__(self) -> tuple[object, ...]:
+            """Libraries such as joblib pickle the modules that a function uses, but recognize only the plain class."""
+            return importlib.import_module, (self.__name__,)
+
+    module = sys.modules.get(exports["__name__"])
+    if module and vars(module) is exports:  # A program can run the single file without importing it.
+        module.__class__ = Module
