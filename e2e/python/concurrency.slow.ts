@@ -9,7 +9,7 @@ import { waitFor } from '../../harness/support/wait.ts';
 /** `consume` prints how the worker has ended. `together` waits until three handlers run. */
 const PRELUDE = `
 import asyncio, time
-import log as module
+import replicated_log as module
 log, stop, together = Log(*nodes), threading.Event(), threading.Barrier(3).wait
 def say(text): os.write(1, f"{text}\\n".encode())
 def consume(handler, name="jobs", **options):

@@ -12,7 +12,7 @@ import { waitFor } from '../../harness/support/wait.ts';
 /** `once` runs a worker for one call of its handler, and returns the name of the exception that ended it. */
 const PRELUDE = `
 import asyncio, functools, time, warnings
-import log as module
+import replicated_log as module
 log = Log(*nodes)
 def once(name, handler, **options):
     stop = threading.Event()
@@ -65,7 +65,7 @@ const deliver = (seq: number, fields = {}) => ({
   messages: [{ id: `c.${seq}.1`, seq, message: 'm', attempt: 1, idempotencyKey: 'k', ...fields }],
 });
 
-describe('the handlers of log.py', { skip, concurrency: 4 }, () => {
+describe('the handlers of the Python client', { skip, concurrency: 4 }, () => {
   it('awaits an async handler, also behind a lambda, a partial, a decorator or __call__', async (t) => {
     const { run, client } = await start(
       t,
@@ -391,7 +391,7 @@ for _ in range(2):
   });
 });
 
-describe('the pulls of log.py', { skip, concurrency: 4 }, () => {
+describe('the pulls of the Python client', { skip, concurrency: 4 }, () => {
   const PRINT_SEQS = 'Log(*nodes).consume("jobs", lambda entry: print(entry["seq"]))';
 
   it('waits for its long poll after Ctrl-C, and releases the message that it returns', async (t) => {
@@ -404,8 +404,8 @@ describe('the pulls of log.py', { skip, concurrency: 4 }, () => {
       send(deliver(1));
     });
     const program = `
-import log
-log.WAIT_S = 600
+import replicated_log as module
+module.WAIT_S = 600
 def interrupt(*_):
     print("interrupted")
     raise KeyboardInterrupt
@@ -476,23 +476,6 @@ ${PRINT_SEQS}`;
     });
     const program = 'module.SETTLE_S = 0.1\nprint(once("jobs", lambda entry: {"message": "r"}))';
     assert.equal(await python(t, [node], PRELUDE + program).succeeded(), 'TimeoutError\n');
-  });
-
-  it('keeps the hold at nodes that reject "keep"', async (t) => {
-    for (const [status, expected] of [
-      [200, true],
-      [404, false],
-    ] as const) {
-      const node = await fakeNode(t, (res, { method, body }) => {
-        const info = { from: null, ackTimeoutMs: 30_000, holdRetention: expected };
-        if (body.includes('"keep"')) json(res, 400, problem(400, 'bad-request'));
-        else if (method === 'PUT' || (method === 'GET' && status === 200)) json(res, 200, info);
-        else json(res, 404, problem(404, 'no-such-consumer'));
-      });
-      const { errors } = await python(t, [node], PRINT_SEQS).ended;
-      assert.equal(node.seen[2]?.body, `{"holdRetention": ${expected}}`);
-      assert.equal(/it holds retention/.test(errors), expected);
-    }
   });
 
   it('runs the last attempt of a timed-out message while no other thread holds a message', async (t) => {

@@ -161,7 +161,7 @@ log.decide(tags, decider)`;
 
   it('raises the ConflictError after its timeout', async (t) => {
     const program = `
-from log import ConflictError
+from replicated_log import ConflictError
 try: log.decide(tags, lambda _: log.append("rival", tags=tags) and {"message": "m"}, timeout=0.5)
 except ConflictError as error: print(error.reason)`;
     assert.equal((await run(t, [await startRecovered(t, [])], program)).at(-1), 'match');

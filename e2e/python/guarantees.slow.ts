@@ -30,7 +30,7 @@ async function startWithUncommitted(t: TestContext) {
   return master;
 }
 
-describe('decide in log.py', { skip, concurrency: 2 }, () => {
+describe('decide in the Python client', { skip, concurrency: 2 }, () => {
   it('passes only committed entries to the decider', async (t) => {
     const master = await startWithUncommitted(t);
     const program =
@@ -85,7 +85,7 @@ print(Log(*nodes).decide(["x"], lambda entries: decision, w=1, key="k")["w"])`;
   });
 });
 
-it('log.py de-duplicates the key 0 like any other number', { skip }, async (t) => {
+it('the Python client de-duplicates the key 0 like any other number', { skip }, async (t) => {
   const program = 'print([Log(*nodes).append("m", key)["seq"] for key in (0, 0, 1, 1)])';
   assert.equal(
     await python(t, [await startRecovered(t, [])], program).succeeded(),
@@ -93,7 +93,7 @@ it('log.py de-duplicates the key 0 like any other number', { skip }, async (t) =
   );
 });
 
-describe('the reads of log.py', { skip, concurrency: 2 }, () => {
+describe('the reads of the Python client', { skip, concurrency: 2 }, () => {
   it('return an uncommitted entry only at local, also with a filter and in a tail', async (t) => {
     const master = await startWithUncommitted(t);
     const program = `
@@ -127,7 +127,7 @@ for node in nodes:
   });
 });
 
-describe('an append of log.py', { skip, concurrency: 2 }, () => {
+describe('an append of the Python client', { skip, concurrency: 2 }, () => {
   it('keeps its key, w and conditions at every node, until w is met', async (t) => {
     const nodes = await Promise.all([
       fakeNode(t, inTurn(respondPending, rejectWith(503, 'fenced'))),
@@ -181,8 +181,8 @@ describe('the result of a Python handler', { skip, concurrency: 2 }, () => {
       }
     });
     const program = `
-import log
-log.SETTLE_S = log.WAIT_S = 600  # A busy machine must not cause a retry.
+import replicated_log as module
+module.SETTLE_S = module.WAIT_S = 600  # A busy machine must not cause a retry.
 stop, result = threading.Event(), {"messages": ["b", "c"], "w": 1}
 ${setup}
 def handle(delivery):
@@ -207,7 +207,7 @@ Log(*nodes).consume("jobs", handle, stop=stop)`;
   });
 
   for (const [cause, setup] of Object.entries({
-    'WAIT_S is 0': 'log.WAIT_S = 0',
+    'WAIT_S is 0': 'module.WAIT_S = 0',
     'its timeout has passed': 'result["timeout"] = 0',
   })) {
     it(`is committed before the ack although ${cause}`, async (t) => {

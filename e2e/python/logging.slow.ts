@@ -8,7 +8,7 @@ import { startRecovered } from '../../harness/support/nodes/local.ts';
 /** Collects the records in `records`. */
 const PRELUDE = `
 import logging, time, traceback, warnings
-import log as module
+import replicated_log as module
 log, stop, records = Log(*nodes), threading.Event(), []
 collector = logging.Handler()
 collector.emit = records.append
@@ -82,7 +82,7 @@ log.consume("jobs", lambda _: stop.set() or 1 / 0, stop=stop)`;
   it('keeps no memory for 100,000 failures', async (t) => {
     // Deliveries from a node would take a minute.
     const program = `
-import gc, warnings, log as module
+import gc, warnings, replicated_log as module
 warnings.showwarning = lambda *_: None
 worker = module._Worker(module._Consumer(Log(1), "jobs", threading.Event()), None)
 before = sys.getallocatedblocks()

@@ -26,7 +26,6 @@ const MODULES = fs
   .filter((name) => name.endsWith('.py'))
   .sort();
 const BACKEND = 'tools/python/build_backend.py';
-const FORMER_BACKEND = 'deploy/python/build_backend.py';
 const SOURCES = [...MODULES.map((name) => `${PACKAGE}/${name}`), 'examples/log.py', BACKEND];
 const BUILD_FILES = [...SOURCES, `${PACKAGE}/py.typed`, 'pyproject.toml'];
 
@@ -143,7 +142,7 @@ if (isInDepth) {
       const build = `
 import os, runpy, sys
 os.chdir(sys.argv[1])
-print(runpy.run_path("${FORMER_BACKEND}")["build_sdist"](sys.argv[2]), end="")`;
+print(runpy.run_path("${BACKEND}")["build_sdist"](sys.argv[2]), end="")`;
       const name = await run(t, [interpreter, '-Ic', build, ROOT, folder]);
       assert.equal(name, `replicated_log-${MANIFEST.version}.tar.gz`);
       await install(t, join(folder, name));
@@ -196,8 +195,6 @@ replicated_log.Log(sys.argv[1]).append("a")`;
 }
 
 describe('the Python sources', () => {
-  const IMPORT_PACKAGE = `sys.path.append(${JSON.stringify(join(ROOT, 'python'))})\nimport replicated_log`;
-
   it('match the generated single file', () => {
     assert(textOf('examples/log.py') === bundle(), 'examples/log.py is stale; run npm run python');
   });
@@ -217,45 +214,8 @@ describe('the Python sources', () => {
     for (const file of MODULES) visit(basename(file, '.py'), []);
   });
 
-  it('export the same names as the single file', { skip }, async (t) => {
-    const program = `${IMPORT_PACKAGE}
-single, package = {"datetime": "own"}, {"datetime": "own"}
-exec("from log import *", single)
-exec("from replicated_log import *", package)
-print(single.keys() ^ package.keys(), package["datetime"])`;
-    assert.equal(await python(t, [], program).succeeded(), 'set() own\n');
-  });
-
-  it('apply an assignment to either name of a setting', { skip }, async (t) => {
-    const program = `${IMPORT_PACKAGE}
-from replicated_log._compatibility import _get_tail_idle_s, _get_wrong_node_statuses
-replicated_log.SILENCE_S, replicated_log.ELSEWHERE = 1, (429,)
-print(_get_tail_idle_s(), *_get_wrong_node_statuses())
-replicated_log.TAIL_IDLE_S, replicated_log.WRONG_NODE = 2, (404,)
-print(_get_tail_idle_s(), *_get_wrong_node_statuses())`;
-    assert.equal(await python(t, [], program).succeeded(), '1 429\n2 404\n');
-  });
-
-  it('attribute a warning and a nack to the program', { skip }, async (t) => {
-    const { master } = await startCluster(t, { count: 1 });
-    const program = `${IMPORT_PACKAGE}
-import warnings
-warnings.showwarning = lambda text, kind, file, *rest: print(file, text)
-log, stop = replicated_log.Log(*nodes), threading.Event()
-log.append("a")
-log.consume("jobs", lambda _: stop.set() or log.read(tags="a"), stop=stop)`;
-    assert.match(
-      await python(t, [master], program).succeeded(),
-      /^<string> .*; at <lambda> \(<string>:/,
-    );
-  });
-
   it('pass the linter and the formatter of ruff', { skip: missing('ruff') }, async (t) => {
-    const files = [
-      ...[...SOURCES, FORMER_BACKEND].map((path) => join(ROOT, path)),
-      PROGRAM,
-      MISTAKES,
-    ];
+    const files = [...SOURCES.map((path) => join(ROOT, path)), PROGRAM, MISTAKES];
     await check(t, ['ruff', 'check', '--no-cache', ...files]);
     await check(t, ['ruff', 'format', '--no-cache', '--diff', ...files]);
   });
@@ -284,9 +244,9 @@ log.consume("jobs", lambda _: stop.set() or log.read(tags="a"), stop=stop)`;
       MessageStatus: 'MessageStatus',
     };
     const program = `
-import log
+import replicated_log
 names = ${JSON.stringify(Object.keys(schemas))}
-print(json.dumps({name: [field.rstrip("_") for field in getattr(log, name).__annotations__] for name in names}))`;
+print(json.dumps({name: [field.rstrip("_") for field in getattr(replicated_log, name).__annotations__] for name in names}))`;
     const declared = JSON.parse(await python(t, [], program).succeeded());
     for (const [name, schema] of Object.entries(schemas)) {
       const fields = Object.keys(DOCUMENT.components.schemas[schema].properties);

@@ -1,4 +1,4 @@
-/** `examples/log.py` against real nodes, directly and through load balancers and proxies. */
+/** The Python client against real nodes, directly and through load balancers and proxies. */
 import assert from 'node:assert/strict';
 import { type IncomingMessage, request, type ServerResponse } from 'node:http';
 import { connect, type Socket } from 'node:net';
@@ -26,7 +26,7 @@ const APPEND = 'print(Log(*nodes).append("a")["seq"])';
 const keysOf = (requests: readonly IncomingMessage[]) =>
   requests.flatMap(({ headers }) => headers['idempotency-key'] ?? []);
 
-describe('log.py', { skip, concurrency: 4 }, () => {
+describe('the Python client', { skip, concurrency: 4 }, () => {
   it('is thread-safe and reuses connections', async (t) => {
     const { master, secondaries } = await startCluster(t, { count: 1 });
     const before = await startProxy(t, master);
@@ -104,7 +104,7 @@ except OSError as error: print(error.code)`;
   it('appends with tags and unless, and filters reads and tails', async (t) => {
     const master = await startRecovered(t, []);
     const program = `
-from log import ConflictError
+from replicated_log import ConflictError
 log = Log(*nodes)
 log.append(["a", "b", "c"], tags=[["x", "1+1&"], [], ["x"]])
 page = log.read(tags=["x"])

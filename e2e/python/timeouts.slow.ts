@@ -2,17 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { python, skip } from '../../harness/python/support.ts';
-import {
-  isThorough,
-  missingHistory,
-  NEWEST,
-  RELEASED,
-  RELEASES,
-} from '../../harness/releases/history.ts';
 import { fakeNode, json, problem, RECEIPT } from '../../harness/sdk/client/support.ts';
 import { startProxy } from '../../harness/support/http/http-proxy.ts';
 import { startRecovered } from '../../harness/support/nodes/local.ts';
-import { OldRelease } from '../../harness/support/nodes/old-release.ts';
 
 const APPEND = 'log.append("m", key="k", timeout=0.3)';
 const DECIDE = 'log.decide(["t"], lambda _: {"message": "m"}, key="k", timeout=0.3)';
@@ -27,7 +19,7 @@ log = Own(*nodes)`;
 
 /** Prints the call's outcome. It retries if a busy machine has delayed the response. */
 const reportOutcome = (setup: string, call: string) => `
-import log as module, warnings
+import replicated_log as module, warnings
 with warnings.catch_warnings(record=True) as caught:
     exec(${JSON.stringify(setup)})
     while True:
@@ -77,7 +69,7 @@ describe('a Python write whose timeout ends before w is met', { skip, concurrenc
 
 describe('a fraction of a second in Python', { skip, concurrency: 2 }, () => {
   /** The client's clock stands still, so the speed of the machine does not matter. */
-  const STOP_CLOCK = 'import time, log as module\ntime.monotonic = lambda: 1000\n';
+  const STOP_CLOCK = 'import time, replicated_log as module\ntime.monotonic = lambda: 1000\n';
 
   for (const [name, program] of [
     ['timeout', 'Log(*nodes).append("m", timeout=0.25)'],
@@ -86,22 +78,7 @@ describe('a fraction of a second in Python', { skip, concurrency: 2 }, () => {
     it(`is sent as the wait of an append, for ${name}`, async (t) => {
       const proxy = await startProxy(t, await startRecovered(t, []));
       await python(t, [proxy], STOP_CLOCK + program).succeeded();
-      assert.equal(proxy.requests[0]?.headers.prefer, 'wait=0.25, wait=1');
-    });
-  }
-
-  for (const release of isThorough ? RELEASES : [RELEASED, NEWEST]) {
-    it(`makes a node of ${release} wait, and then respond`, { skip: missingHistory }, async (t) => {
-      const { master } = await (await OldRelease.of(t, release)).starters.startDegraded(t);
-      const program = `
-import time
-while True:
-    began = time.monotonic()
-    try: receipt = Log(*nodes).append("m", key="k", w=3, timeout=0.5)
-    except TimeoutError: continue  # The machine is busy.
-    break
-print("s2" in receipt["pending"], time.monotonic() - began > 0.49)`;
-      assert.equal(await python(t, [master], program).succeeded(), 'True True\n');
+      assert.equal(proxy.requests[0]?.headers.prefer, 'wait=0.25');
     });
   }
 });
@@ -144,7 +121,7 @@ for _ in range(6):
       json(res, 201, RECEIPT);
     });
     const program = `${RAISING}
-import log as module
+import replicated_log as module
 module.WAIT_S = 60
 reader = threading.Thread(target=lambda: log.read(timeout=600))
 reader.start()

@@ -3,10 +3,8 @@
  * master, which is then killed. A write that reported success must be in the next master's log.
  */
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { EXAMPLES, skip as skipWithoutPython } from '../../harness/python/support.ts';
-import { missingHistory, releasedFolder } from '../../harness/releases/history.ts';
+import { skip as skipWithoutPython } from '../../harness/python/support.ts';
 import { skip as skipWithoutBrowser } from '../../harness/ui/browser/browser.ts';
 import { describeAll, findFailedWrites, findFalseSuccesses } from './harness.ts';
 import { CLI_ROWS } from './rows/cli.ts';
@@ -15,7 +13,7 @@ import { GATEWAY_ROW } from './rows/gateway.ts';
 import { HTTP_ROWS } from './rows/http.ts';
 import { JOB_ROWS } from './rows/jobs.ts';
 import { OUTBOX_ROW } from './rows/outbox.ts';
-import { buildCallRows, PYTHON_ROWS } from './rows/python.ts';
+import { CARELESS_ROW, PYTHON_ROWS } from './rows/python.ts';
 import { WEB_UI_ROWS } from './rows/web-ui.ts';
 
 /** The rows with the longest waits start first. */
@@ -24,7 +22,6 @@ const ROWS = [
   ...PYTHON_ROWS,
   GATEWAY_ROW,
   ...JOB_ROWS,
-  ...buildCallRows(EXAMPLES),
   ...CLI_ROWS,
   ...WEB_UI_ROWS,
   ...CLIENT_ROWS,
@@ -59,14 +56,10 @@ describe('every way to write at majority', () => {
     assert.deepEqual(describeAll(await findFailedWrites(t, rows)), []);
   });
 
-  const skip = skipWithoutPython || missingHistory;
-  it('finds the false successes of the Python client of 0.9.0', { skip }, async (t) => {
-    const folder = join(releasedFolder(t, '0.9.0', 'examples/log.py'), 'examples');
-    const oldRows = buildCallRows(folder).map((row) => {
-      return { ...row, columns: row.columns.filter(({ name }) => name === 'timeout') };
-    });
-    const cells = await findFalseSuccesses(t, oldRows);
-    const names = new Set(cells.map(({ row }) => row.name));
-    assert.deepEqual([...names], ['Python append', 'Python decide']);
+  it('finds the false success of a program that ignores a pending receipt', {
+    skip: skipWithoutPython,
+  }, async (t) => {
+    const columns = CARELESS_ROW.columns.filter(({ name }) => name === 'timeout');
+    assert.notEqual((await findFalseSuccesses(t, [{ ...CARELESS_ROW, columns }])).length, 0);
   });
 });

@@ -28,7 +28,7 @@ const withoutPadding = (texts: Iterable<string>) =>
   `${[...texts].filter((text) => text !== PADDING)}`;
 const toFilter = (types: readonly string[]) => types.map((type) => [type]);
 const PYTHON_WORKER = `
-from log import PermanentError, Snooze
+from replicated_log import PermanentError, Snooze
 def handle(job):
     print(job["message"])
     if job["message"].startswith("snooze"): raise Snooze(${DAY_MS})

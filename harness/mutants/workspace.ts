@@ -78,9 +78,6 @@ export class Workspace {
 
   #write({ file }: Mutant, source: string): void {
     writeFileSync(join(this.#folder, file), source);
-    // The tests import `examples/log.py`, which is generated from the Python package.
-    if (file.endsWith('.py'))
-      execFileSync(process.execPath, ['tools/python/bundle.mjs'], { cwd: this.#folder });
   }
 
   /**

@@ -1,4 +1,4 @@
-/** In `examples/log.py`, an age means the time of the call, however long the call retries. */
+/** In the Python client, an age means the time of the call, however long the call retries. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { python, skip } from '../../harness/python/support.ts';
@@ -28,7 +28,7 @@ const fail = rejectWith(503, 'no-master');
 const succeed: Handler = (res) => json(res, 200, { from: 1 });
 const reportTime: Handler = (res) => json(res, 200, { epoch: 1 }, { 'node-time': `${NODE_TIME}` });
 
-describe('an age in log.py', { skip, concurrency: 4 }, () => {
+describe('an age in the Python client', { skip, concurrency: 4 }, () => {
   for (const call of [
     'replay_consumer("jobs", since="1h")',
     'reset_consumer("jobs", since=timedelta(hours=1))',
@@ -63,7 +63,7 @@ describe('an age in log.py', { skip, concurrency: 4 }, () => {
   it('is parsed as the nodes parse it', async (t) => {
     const texts = ['1h30m', ' -2 days ago ', '1.5w', '250ms', '3 mins', '1 month', '1H', '10', ''];
     const program = `
-from log import _parse_age_s
+from replicated_log import _parse_age_s
 print(json.dumps([age and 1000 * age for age in map(_parse_age_s, ${JSON.stringify(texts)})]))`;
     assert.deepEqual(JSON.parse(await python(t, [], program).succeeded()), texts.map(parseAge));
   });

@@ -7,7 +7,7 @@ import sys
 import threading
 import time
 
-from log import Log, PermanentError, Snooze
+from replicated_log import Log, PermanentError, Snooze
 
 
 class NoLuck(Exception):

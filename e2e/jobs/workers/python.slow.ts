@@ -1,16 +1,16 @@
-/** Runs the shared scenarios with `consume` of `examples/log.py`. */
+/** Runs the shared scenarios with `consume` of the Python client. */
 import { describe } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { EXAMPLES, PYTHON, skip } from '../../../harness/python/support.ts';
+import { PACKAGES, PYTHON, skip } from '../../../harness/python/support.ts';
 import { CommandRun } from '../../../harness/support/command.ts';
 import { runScenarios } from './runner.ts';
 
 /** Without `-u`, Python 3.8 buffers its warnings until it exits. */
 const COMMAND = [PYTHON, '-Bu', fileURLToPath(new URL('python-worker.py', import.meta.url))];
 /** By default Python drops a repeated warning, which would hide a worker that warns more than once. */
-const ENV = { PYTHONPATH: EXAMPLES, PYTHONWARNINGS: 'always::RuntimeWarning' };
+const ENV = { PYTHONPATH: PACKAGES, PYTHONWARNINGS: 'always::RuntimeWarning' };
 
-describe('log.py', { skip }, () => {
+describe('the Python client', { skip }, () => {
   runScenarios({
     kind: 'python',
     start: (t, url, settings, notes) =>

@@ -1,6 +1,5 @@
 /** The Python client. A call that returns reports success, unless it warns that a failover can still lose the message. */
-import { fileURLToPath } from 'node:url';
-import { EXAMPLES, PYTHON, python, skip } from '../../../harness/python/support.ts';
+import { PACKAGES, PYTHON, python, skip } from '../../../harness/python/support.ts';
 import { CommandRun } from '../../../harness/support/command.ts';
 import { NEVER_MS } from '../../../harness/support/time.ts';
 import {
@@ -13,8 +12,6 @@ import {
 } from '../table.ts';
 import { forwardSignals, runJob, SIGNAL_COLUMNS, type Worker } from './support.ts';
 
-const PACKAGES = fileURLToPath(new URL('../../../python', import.meta.url));
-
 /** Python ignores SIGINT if its parent does, and without a handler SIGTERM would run none of the client's code. */
 const PRELUDE = `
 name, text, limit_ms = json.loads(os.environ["CELL"])
@@ -25,19 +22,22 @@ signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
 
 /** SIGTERM sets `stop`. The result waits for the end of stdin, so that the partition begins after the delivery. */
 const WORKER = `
-class DelayedLog(Log):
-    def append(self, message, key=None, **terms):
-        print("ready")
-        sys.stdin.read()
-        return super().append(message, key, **terms)
+import replicated_log._worker as worker
+send_append = worker._send_append
+def send_later(*arguments):
+    print("ready")
+    sys.stdin.read()
+    return send_append(*arguments)
+worker._send_append = send_later
 
 stop = threading.Event()
 signal.signal(signal.SIGTERM, lambda *_: stop.set())
-DelayedLog(*nodes).consume(
+Log(*nodes).consume(
     name, lambda _: {"message": text}, tags=[name], stop=stop, handlerTimeoutMs=limit_ms, ackTimeoutMs=${NEVER_MS}
 )`;
 
-/** The rows besides those of `buildCallRows`. */
+const APPEND = 'Log(*nodes).append(text, w="majority", timeout=timeout)';
+
 export const PYTHON_ROWS: readonly Row[] = [
   {
     name: 'result of Python consume',
@@ -48,7 +48,11 @@ export const PYTHON_ROWS: readonly Row[] = [
   buildCallRow(
     'append with raise_on_timeout',
     'Log(*nodes, raise_on_timeout=True).append(text, w="majority", timeout=timeout)',
-    EXAMPLES,
+  ),
+  buildCallRow('append', APPEND, /RuntimeWarning: .*can still lose/),
+  buildCallRow(
+    'decide',
+    'Log(*nodes).decide([name], lambda _: {"message": text, "tags": [name]}, w="majority", timeout=timeout)',
   ),
   {
     name: 'python -m replicated_log append',
@@ -59,40 +63,32 @@ export const PYTHON_ROWS: readonly Row[] = [
   },
 ];
 
-/** The calls that 0.9.0 has too, with the `log.py` in this folder. */
-export function buildCallRows(folder: string): Row[] {
-  const append = 'Log(*nodes).append(text, w="majority", timeout=timeout)';
-  const decide =
-    'Log(*nodes).decide([name], lambda _: {"message": text, "tags": [name]}, w="majority", timeout=timeout)';
-  return [
-    buildCallRow('append', append, folder, /RuntimeWarning: .*can still lose/),
-    buildCallRow('decide', decide, folder),
-  ];
-}
+/** A faulty program, which takes every receipt for a success. */
+export const CARELESS_ROW = buildCallRow('append that ignores its warning', APPEND);
 
 /** @param pendingWarning only for a call that may return before its write concern is met */
-function buildCallRow(name: string, call: string, folder: string, pendingWarning?: RegExp): Row {
+function buildCallRow(name: string, call: string, pendingWarning?: RegExp): Row {
   return {
     name: `Python ${name}`,
     columns: [...limitBy('timeout'), ...SIGNAL_COLUMNS],
     skip,
     run: (cell) =>
       cell.write(async () => {
-        const run = startProgram(cell, call, folder);
+        const run = startProgram(cell, call);
         await run.succeeded();
         return pendingWarning?.test(run.errors) ? 'pending' : 'success';
       }),
   };
 }
 
-function startProgram(cell: Cell, program: string, PYTHONPATH: string): CommandRun {
+function startProgram(cell: Cell, program: string): CommandRun {
   const { t, nodes, id, text, column } = cell;
   const CELL = JSON.stringify([id, text, column.kind === 'limit' ? column.ms : null]);
-  return forwardSignals(cell, python(t, nodes, PRELUDE + program, { CELL, PYTHONPATH }));
+  return forwardSignals(cell, python(t, nodes, PRELUDE + program, { CELL }));
 }
 
 function startWorker(cell: Cell): Worker {
-  const run = startProgram(cell, WORKER, EXAMPLES);
+  const run = startProgram(cell, WORKER);
   run.child.stdout?.once('data', () => cell.waitForTurn().then(() => run.child.stdin?.end()));
   return { ended: run.succeeded(), stop: () => run.child.kill('SIGTERM') };
 }

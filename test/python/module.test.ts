@@ -1,0 +1,112 @@
+/** The names and settings of the Python module, as the package and as the single file. */
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { textOf } from '../../harness/manual/pages.ts';
+import { EXAMPLES, PACKAGES, PYTHON, skip } from '../../harness/python/support.ts';
+import { accept, fakeNode } from '../../harness/sdk/client/support.ts';
+import { CommandRun } from '../../harness/support/command.ts';
+import { startRecovered } from '../../harness/support/nodes/local.ts';
+
+const TYPES = textOf('docs/reference/python.md').split('## Types')[1]?.split('\n## ')[0] ?? '';
+const DOCUMENTED_NAMES = [
+  ...'Log Cancelled ConflictError PermanentError Snooze WAIT_S TAIL_IDLE_S WRONG_NODE'.split(' '),
+  ...(TYPES.match(/(?<=`)[A-Z]\w+(?=`)/g) ?? []),
+];
+
+for (const [name, PYTHONPATH] of [
+  ['replicated_log', PACKAGES],
+  ['log', EXAMPLES],
+]) {
+  const run = (t: TestContext, program: string, url = '') => {
+    const begin = `import ${name} as module\nurl = "${url}"\n`;
+    return new CommandRun(t, [PYTHON, '-Bc', begin + program], { PYTHONPATH }).succeeded();
+  };
+
+  describe(`the Python module ${name}`, { skip, concurrency: 2 }, () => {
+    for (const unknown of ['SILENCE_S', 'ELSEWHERE', 'urlopen', 'wait_s']) {
+      it(`raises AttributeError for a read or an assignment of ${unknown}`, async (t) => {
+        const program = `
+for statement in "module.${unknown} = 1", "module.${unknown}":
+    try: exec(statement)
+    except AttributeError as error: print(error)`;
+        assert.deepEqual((await run(t, program)).trim().split('\n'), [
+          `module '${name}' has no setting '${unknown}'; its settings are WAIT_S, TAIL_IDLE_S and WRONG_NODE`,
+          `module '${name}' has no attribute '${unknown}'`,
+        ]);
+      });
+    }
+
+    it('applies an assignment and a mock of a setting', async (t) => {
+      const node = await fakeNode(t, accept);
+      const program = `
+from unittest import mock
+module.WAIT_S = 10
+with mock.patch("${name}.WAIT_S", 20): module.Log(url).append("a")
+module.Log(url).append("b")`;
+      await run(t, program, node.url);
+      assert.deepEqual(
+        node.seen.map(({ headers }) => headers.prefer),
+        ['wait=20', 'wait=10'],
+      );
+    });
+
+    it('lets a test replace, delete and restore a class', async (t) => {
+      const program = `
+from unittest import mock
+with mock.patch("${name}.Log", "fake"): print(module.Log)
+Log = module.Log
+del module.Log
+module.Log = Log
+print(module.Log.__name__)`;
+      assert.equal(await run(t, program), 'fake\nLog\n');
+    });
+
+    it('keeps its clients and its check of assignments after a reload', async (t) => {
+      const program = `
+import importlib, threading
+log, stop = module.Log(url), threading.Event()
+importlib.reload(module)
+module.WAIT_S = 10
+log.append("a")
+log.consume("jobs", lambda _: stop.set() or {"message": "b"}, stop=stop)
+try: module.SILENCE_S = 1
+except AttributeError: print(log.read())`;
+      assert.equal(await run(t, program, (await startRecovered(t, [])).url), "['a', 'b']\n");
+    });
+
+    it('can be pickled, as with a function for a process pool', async (t) => {
+      const program = 'import pickle\nprint(pickle.loads(pickle.dumps(module)) is module)';
+      assert.equal(await run(t, program), 'True\n');
+    });
+
+    it('gives a star import exactly the documented names', async (t) => {
+      const program = `
+names = {}
+exec("from ${name} import *", names)
+print(*sorted(names.keys() - {"__builtins__"}), end="")`;
+      assert.deepEqual((await run(t, program)).split(' '), DOCUMENTED_NAMES.toSorted());
+    });
+
+    it('attributes a warning and a nack to the program', async (t) => {
+      const program = `
+import threading, warnings
+warnings.showwarning = lambda text, kind, file, *rest: print(file, text)
+log, stop = module.Log(url), threading.Event()
+log.append("a")
+log.consume("jobs", lambda _: stop.set() or log.read(tags="a"), stop=stop)`;
+      const output = await run(t, program, (await startRecovered(t, [])).url);
+      assert.match(output, /^<string> .*; at <lambda> \(<string>:/);
+    });
+  });
+}
+
+it('the single Python file can be loaded by its path', { skip }, async (t) => {
+  const program = `
+from importlib import util
+spec = util.spec_from_file_location("client", "${EXAMPLES}/log.py")
+module = util.module_from_spec(spec)
+spec.loader.exec_module(module)
+print(module.Log(8080).nodes)`;
+  const output = await new CommandRun(t, [PYTHON, '-Bc', program], {}).succeeded();
+  assert.equal(output, "['http://127.0.0.1:8080']\n");
+});
