@@ -1,7 +1,6 @@
 /** Gateways with a new `--lifetime`, with and without `--renew-lifetimes`. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { missingHistory } from '../../harness/releases/history.ts';
 import {
   daysLater,
   listEvents,
@@ -12,7 +11,6 @@ import {
   stopGateway,
   untilLogged,
 } from '../../harness/streams/gateway.ts';
-import { startOldGateway } from '../../harness/streams/stored-streams.ts';
 import { messages } from '../../harness/support/http/client.ts';
 import { startCluster } from '../../harness/support/nodes/local.ts';
 import { freePort } from '../../harness/support/nodes/port.ts';
@@ -37,7 +35,7 @@ describe('a gateway without --renew-lifetimes', { concurrency: 2 }, () => {
     const [warning] = listEvents(gateway, 'streams-shorter-lifetime');
     assert.deepEqual([warning?.level, warning?.streams], ['warn', 2]);
     assert.match((await readReadiness(gateway)).reason, /--renew-lifetimes/);
-    assert.doesNotMatch((await messages(master)).join('\n'), /^streams\/4/m);
+    assert.doesNotMatch((await messages(master)).join('\n'), /"op":"renew"/);
 
     await startGateway(t, [master], ['--lifetime', '0', '--renew-lifetimes']);
     await waitFor('the warning to end', async () => (await readReadiness(gateway)).status === 'ok');
@@ -95,16 +93,5 @@ describe('a gateway with --renew-lifetimes', { concurrency: 2 }, () => {
       ['warn', 2],
     ]);
     assert.equal((await readReadiness(gateway)).status, 'degraded');
-  });
-
-  it('makes an older gateway exit with 1 instead of diverging', {
-    skip: missingHistory,
-  }, async (t) => {
-    const master = await storeStreams(t, '7d');
-    const old = await startOldGateway(t, '0.9.0', [master]);
-    await startGateway(t, [master], ['--renew-lifetimes']);
-    const { code, errors } = await old.run.ended;
-    assert.equal(code, 1);
-    assert.match(errors, /newer format streams\/4: upgrade this gateway/);
   });
 });

@@ -22,13 +22,6 @@ export const STREAMS_BUGS: FeatureBugs = {
       guarantee: RENEWS,
     },
   },
-  'src/lib/streams/commands.ts': {
-    'streams: a renewal is written in an older format': {
-      text: "return 'streams/4';",
-      replacement: "return 'streams/3';",
-      guarantee: 'Older gateways reject the format of a renewal',
-    },
-  },
   'src/lib/streams/lifetime-counts.ts': {
     'streams: no lifetime counts as shorter than 0': {
       text: 'otherMs === 0 || ',

@@ -104,12 +104,13 @@ export type LoggedCommand = Write &
   Omit<Group, 'writes'> &
   Readonly<Record<'index' | 'seq' | 'time' | 'bytes', number>>;
 
+/** The format that is written. A gateway exits at a newer format instead of diverging. */
+const PREFIX = 'streams/4';
 /**
- * Format 1 has a single command instead of a list, and is only read. Format 3 is format 2 with the
- * fields of `needsFormat3`, and format 4 adds the command `renew`.
+ * The formats that are read. Format 1 has a single command instead of a list. Format 3 adds the
+ * fields `hasOwnOrigin`, `ifMatch` and `ifNoneMatch` to format 2, and format 4 the command `renew`.
  */
 const KNOWN_PREFIX = /^streams\/[1-4][ <|>]/;
-const PREFIX_LENGTH = 'streams/2'.length;
 /** The marker after the prefix if the message is a whole group. */
 const WHOLE = ' ';
 /** The marker of the first piece of a split group. */
@@ -142,31 +143,16 @@ export function encode({ id, known, writes }: Group): string | string[] {
   const encoding = plain === null ? 'base64' : undefined;
   const head = JSON.stringify(encoding ? [id, known, list, encoding] : [id, known, list]);
   const text = `${head}\n${plain ?? bytes.toString('base64')}`;
-  const prefix = selectFormat(writes);
-  if (text.length <= PIECE_LENGTH + 1) return prefix + WHOLE + text;
+  if (text.length <= PIECE_LENGTH + 1) return PREFIX + WHOLE + text;
   const pieces: string[] = [];
   for (let start = 0, end = 0; start < text.length; start = end) {
     end = start + PIECE_LENGTH;
     // Do not split a surrogate pair.
     if ((text.codePointAt(end - 1) ?? 0) > 0xffff) end += 1;
     const marker = start === 0 ? FIRST : end < text.length ? MIDDLE : LAST;
-    pieces.push(prefix + marker + text.slice(start, end));
+    pieces.push(PREFIX + marker + text.slice(start, end));
   }
   return pieces;
-}
-
-/**
- * The oldest format whose gateways apply these commands correctly. Older gateways exit at a newer
- * format instead of diverging, and keep running during an upgrade until a command needs one.
- */
-function selectFormat(writes: readonly Write[]): string {
-  if (writes.some(({ command }) => command.op === 'renew')) return 'streams/4';
-  return writes.some(needsFormat3) ? 'streams/3' : 'streams/2';
-}
-
-function needsFormat3({ command }: Write): boolean {
-  const { hasOwnOrigin, ifMatch, ifNoneMatch } = command as Partial<Create>;
-  return (hasOwnOrigin ?? ifMatch ?? ifNoneMatch) !== undefined;
 }
 
 /** The bytes as text; null if they are not UTF-8, or if base64 is smaller than the escaped text. */
@@ -185,7 +171,7 @@ export function storedBytes(message: string): number {
 
 /** Whether a message, given as JSON text, has the prefix of a gateway's commands. */
 export function isGatewayMessage(json: Uint8Array): boolean {
-  return KNOWN_PREFIX.test(String.fromCharCode(...json.subarray(1, PREFIX_LENGTH + 2)));
+  return KNOWN_PREFIX.test(String.fromCharCode(...json.subarray(1, PREFIX.length + 2)));
 }
 
 /** The log contains commands from a newer version, which this version would misinterpret. */
@@ -209,8 +195,8 @@ export class Decoder {
    * gateway wrote it.
    */
   read(message: string, seq: number): Group | 'foreign' | null {
-    const marker = message[PREFIX_LENGTH];
-    const piece = message.slice(PREFIX_LENGTH + 1);
+    const marker = message[PREFIX.length];
+    const piece = message.slice(PREFIX.length + 1);
     if (!KNOWN_PREFIX.test(message)) {
       const [later] = /^streams\/\d+(?=[ <|>]\[")/.exec(message) ?? [];
       if (later === undefined) return 'foreign';

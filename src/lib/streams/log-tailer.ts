@@ -160,7 +160,7 @@ export class LogTailer {
 
   /** Trims the log that this gateway has replayed, and never a log that has replaced it. */
   async trim(before: number): Promise<void> {
-    // Nodes of earlier releases ignore `logId`.
+    // Ends the gateway if the log has been replaced. `logId` covers a replacement after this check.
     await this.current();
     const start = await this.client.trim(before, { logId: this.#logId });
     this.start = Math.max(this.start, start);

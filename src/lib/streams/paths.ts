@@ -19,7 +19,7 @@ export function isReserved(path: string): boolean {
   return `${path}/`.includes('/__ds/');
 }
 
-/** Finds the streams that earlier releases stored under a path that is not in normal form. */
+/** Finds the streams that logs and snapshots store under a path that is not in normal form. */
 export class PathAliases {
   readonly #byNormalForm = new Map<string, Set<string>>();
 

@@ -60,7 +60,7 @@ describe('a sweep', () => {
   });
 });
 
-it('resolves every spelling of a path, and keeps the streams of earlier releases reachable', () => {
+it('resolves every spelling of a path, and keeps streams that are stored under another spelling reachable', () => {
   const machine = new StateMachine();
   for (const path of ['/%7e', '/%c3%a9', '/%C3%A9']) apply(machine, create(path));
   const paths = ['/~', '/%7E', '/%c3%a9', '/%C3%a9', '/\xc3\xa9', '/a%2fb|%41%'];
