@@ -1,14 +1,10 @@
 /**
- * The `replicated-log` command accepts the invocations of each release, and keeps the output that
+ * The `replicated-log` command accepts the invocations of the baseline, and keeps the output that
  * scripts parse.
  */
 import assert from 'node:assert/strict';
-import { describe, it, type TestContext } from 'node:test';
-import {
-  missingHistory,
-  RELEASES_TO_RUN,
-  releasedProgram,
-} from '../../harness/releases/history.ts';
+import { it, type TestContext } from 'node:test';
+import { BASELINE, missingHistory, releasedProgram } from '../../harness/releases/history.ts';
 import { CommandRun, type Ended } from '../../harness/support/command.ts';
 import { startCluster } from '../../harness/support/nodes/local.ts';
 import { programOf } from '../../harness/support/runtime.ts';
@@ -84,7 +80,7 @@ async function runAll(t: TestContext, program: readonly string[]): Promise<strin
   return results;
 }
 
-/** The options in a release's help text that the current command rejects. */
+/** The options in the baseline's help text that the current command rejects. */
 async function rejectedOptions(t: TestContext, program: readonly string[]): Promise<Broken[]> {
   const named = async (call: string, name: RegExp) => {
     const { output } = await run(t, program, `${call}--help`);
@@ -108,20 +104,14 @@ async function rejectedOptions(t: TestContext, program: readonly string[]): Prom
   return broken;
 }
 
-describe('the command', { skip: missingHistory }, () => {
-  it('keeps its options, exit codes and output', async (t) => {
-    const after = await runAll(t, programOf('cli').command);
-    for (const release of RELEASES_TO_RUN) {
-      await t.test(`for scripts written for ${release}`, async (t) => {
-        const program = [process.execPath, await releasedProgram(release, 'cli')];
-        const before = await runAll(t, program);
-        const changed = CALLS.flatMap((call, index) => {
-          const lost = before[index]?.filter((part) => !after[index]?.includes(part)) ?? [];
-          const how = `without ${lost.join('; ')}`;
-          return lost.length > 0 ? [{ what: `replicated-log '${call}'`, how }] : [];
-        });
-        assertCompatible(release, 'command', [...(await rejectedOptions(t, program)), ...changed]);
-      });
-    }
+it('the command keeps its options, exit codes and output', { skip: missingHistory }, async (t) => {
+  const program = [process.execPath, await releasedProgram(BASELINE, 'cli')];
+  const before = await runAll(t, program);
+  const after = await runAll(t, programOf('cli').command);
+  const changed = CALLS.flatMap((call, index) => {
+    const lost = before[index]?.filter((part) => !after[index]?.includes(part)) ?? [];
+    const how = `without ${lost.join('; ')}`;
+    return lost.length > 0 ? [{ what: `replicated-log '${call}'`, how }] : [];
   });
+  assertCompatible('command', [...(await rejectedOptions(t, program)), ...changed]);
 });

@@ -1,22 +1,16 @@
 /**
- * Every Compose service keeps the values that it had in each release, because users call it, mount
+ * Every Compose service keeps the values that it had in the baseline, because users call it, mount
  * it and set it in `.env`.
  */
 import { describe, it } from 'node:test';
 import { parse } from 'yaml';
 import { textOf } from '../../harness/manual/pages.ts';
-import {
-  missingHistory,
-  RELEASES,
-  releasedPaths,
-  releasedText,
-} from '../../harness/releases/history.ts';
+import { BASELINE, missingHistory, releasedText } from '../../harness/releases/history.ts';
 import { SETTINGS } from '../../src/lib/server/runtime/config/settings.ts';
 import { configErrorsOf } from './config-errors.ts';
 import { assertCompatible, type Broken } from './guard.ts';
 
 const FILES = ['docker-compose.yml', 'docker-compose.failover.yml'];
-/** Its path since 0.5.0. */
 const SETTINGS_PAGE = 'docs/reference/settings.md';
 /** Compose interpolation: `${NAME}`, `${NAME:-default}`, `${NAME:+if set}`, `${NAME:?error}`. */
 const VARIABLE = /\$\{(\w+)(?::?([-+?])([^}]*))?\}/g;
@@ -44,7 +38,7 @@ function valuesIn(value: Service, place: string): string[] {
   });
 }
 
-/** The settings that the release left at their defaults and that the service now overrides. */
+/** The settings that the baseline left at their defaults and that the service now overrides. */
 function changedIn(now: Service, old: Service, isKnown: (name: string) => boolean): string[] {
   return Object.entries(SETTINGS).flatMap(([name, { fallback }]) => {
     const isNew = isKnown(name) && old?.environment && !(name in old.environment);
@@ -73,37 +67,34 @@ function replacementOf(old: string, values: readonly string[]): string {
 }
 
 describe('the Compose files', { skip: missingHistory }, () => {
-  for (const release of RELEASES) {
-    it(`keep the values of ${release}, whose services can still start a current node`, () => {
-      const page = releasedPaths(release, SETTINGS_PAGE)[0] ?? 'docs/configuration.md';
-      const known = releasedText(release, page);
-      const broken: Broken[] = [];
-      for (const file of FILES) {
-        const text = releasedText(release, file);
-        const names = [...text.matchAll(VARIABLE)].map(([, name], index) => [
-          name,
-          `${9000 + index}`,
-        ]);
-        for (const env of [{}, Object.fromEntries(names)]) {
-          const today = partsOf(textOf(file), env);
-          for (const [name, old] of partsOf(text, env)) {
-            const now = today.get(name);
-            const values = valuesIn(now, '');
-            const lost = [
-              ...valuesIn(old, '').filter((value) => !values.includes(value)),
-              ...changedIn(now, old, (setting) => known.includes(`\`${setting}\``)),
-              ...(old.command && Object.keys(env).length === 0 ? configErrorsIn(old) : []),
-            ];
-            for (const value of lost) {
-              broken.push({
-                what: `${file}, ${name}: ${value}`,
-                how: replacementOf(value, values),
-              });
-            }
+  it('keep the values of the baseline, whose services can still start a current node', () => {
+    const known = releasedText(BASELINE, SETTINGS_PAGE);
+    const broken: Broken[] = [];
+    for (const file of FILES) {
+      const text = releasedText(BASELINE, file);
+      const names = [...text.matchAll(VARIABLE)].map(([, name], index) => [
+        name,
+        `${9000 + index}`,
+      ]);
+      for (const env of [{}, Object.fromEntries(names)]) {
+        const today = partsOf(textOf(file), env);
+        for (const [name, old] of partsOf(text, env)) {
+          const now = today.get(name);
+          const values = valuesIn(now, '');
+          const lost = [
+            ...valuesIn(old, '').filter((value) => !values.includes(value)),
+            ...changedIn(now, old, (setting) => known.includes(`\`${setting}\``)),
+            ...(old.command && Object.keys(env).length === 0 ? configErrorsIn(old) : []),
+          ];
+          for (const value of lost) {
+            broken.push({
+              what: `${file}, ${name}: ${value}`,
+              how: replacementOf(value, values),
+            });
           }
         }
       }
-      assertCompatible(release, 'compose', broken);
-    });
-  }
+    }
+    assertCompatible('compose', broken);
+  });
 });

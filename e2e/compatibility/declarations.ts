@@ -1,19 +1,24 @@
 /**
- * Generates programs that use every export of a release's client, for the compiler to check. There
+ * Generates programs that use every export of the baseline, for the compiler to check. There
  * are three kinds: assigning a current value to the old type, assigning an old value to the current
  * type, and handling every member of a string union.
  */
 import { writeFileSync } from 'node:fs';
-import { ROOT } from '../../harness/manual/pages.ts';
+import { ROOT, textOf } from '../../harness/manual/pages.ts';
+
+/** The names of the package's modules in `src/`, such as `client`. */
+export const ENTRY_POINTS = Object.values<{ types?: string }>(
+  JSON.parse(textOf('package.json')).exports,
+).flatMap(({ types }) => types?.match(/\w+(?=\.d\.ts$)/) ?? []);
 
 /** TypeScript 5, because later versions have no compiler API. */
 const COMPILER_API = `${ROOT}tools/client-generator/node_modules/typescript/lib/typescript.js`;
 export const { default: ts } = await import(COMPILER_API);
 
 // biome-ignore lint/suspicious/noExplicitAny: the compiler API is imported without types
-export type CompilerObject = any;
+type CompilerObject = any;
 
-/** A label and the source of a program. The source refers to the two clients as `old` and `now`. */
+/** A label and the source of a program. The source refers to the two versions as `old` and `now`. */
 export type Program = readonly [does: string, text: string];
 
 /** How deep programs reach into a value; `health.secondaries[0].status` has depth 3. */
@@ -21,7 +26,7 @@ const DEPTH_MAX = 5;
 
 /**
  * Generates the programs that compare the declaration files `old` and `now`. Rewrites both files
- * and their imports, so that classes are compared structurally, as a user's fake would be.
+ * and their imports, so that classes are compared structurally.
  */
 export function programsFor(old: string, now: string): Program[] {
   const options = { noEmit: true, strict: true, types: [], lib: ['lib.es2023.d.ts'] };
@@ -68,12 +73,13 @@ export function programsFor(old: string, now: string): Program[] {
     });
   }
 
-  const client = checker.getSymbolAtLocation(program.getSourceFile(old));
+  const module = checker.getSymbolAtLocation(program.getSourceFile(old));
   const programs = checker
-    .getExportsOfModule(client)
+    .getExportsOfModule(module)
     .flatMap((symbol: CompilerObject): Program[] => {
       const isAlias = (symbol.flags & ts.SymbolFlags.Alias) !== 0;
       const real = isAlias ? checker.getAliasedSymbol(symbol) : symbol;
+      if ((real.flags & ts.SymbolFlags.Type) === 0) return [used(symbol.name)];
       const isClass = (real.flags & ts.SymbolFlags.Class) !== 0;
       const type = checker.getDeclaredTypeOfSymbol(real);
       const { typeParameters = [] } = real.declarations[0];
@@ -86,7 +92,7 @@ export function programsFor(old: string, now: string): Program[] {
       const parts = partsOf(type).map((part) => part.name);
       const all = parts.map((part) => consumed(name, part));
       if (!isClass) return [...all, produced(name), ...literals];
-      return [constructed(name), ...all, ...parts.map((part) => produced(name, part)), ...literals];
+      return [constructed(symbol.name), ...all, ...literals];
     });
   const classes: Classes = new Map();
   for (const file of program.getSourceFiles()) if (isOwn(file)) openClasses(file, classes);
@@ -101,9 +107,14 @@ const consumed = (name: string, part?: string): Program => [
   `(it: now.${name}): ${only(`old.${name}`, part)} => it`,
 ];
 
-const produced = (name: string, part?: string): Program => [
-  `${named(name, part)}, produced`,
-  `(it: old.${name}): ${only(`now.${name}`, part)} => it`,
+const produced = (name: string): Program => [
+  `${name}, produced`,
+  `(it: old.${name}): now.${name} => it`,
+];
+
+const used = (name: string): Program => [
+  `${name}, used`,
+  `(it: typeof now.${name}): typeof old.${name} => it`,
 ];
 
 const constructed = (name: string): Program => [
@@ -130,7 +141,7 @@ type Classes = Map<string, ReadonlySet<string>>;
 
 /**
  * Rewrites a declaration file for structural comparison. Private members are removed, members added
- * since the release become optional, and methods become properties, because method parameters are
+ * since the baseline become optional, and methods become properties, because method parameters are
  * only checked bivariantly.
  */
 function openClasses(file: CompilerObject, classes: Classes): void {

@@ -1,22 +1,16 @@
-/**
- * Every example in the docs of the newest release still works, and prints the documented output.
- * With `ALL_RELEASES=1`, those of all releases run.
- */
-import { describe, it, type TestContext } from 'node:test';
+/** Every example in the baseline's manual still works, and prints the documented output. */
+import { it, type TestContext } from 'node:test';
 import { examplesOf } from '../../harness/manual/examples.ts';
 import { isRunnable, runPage } from '../../harness/manual/page-runner.ts';
 import { PAGES, textOf } from '../../harness/manual/pages.ts';
 import type { Check } from '../../harness/releases/differences.ts';
 import {
-  isAllReleases,
+  BASELINE,
   missingHistory,
-  NEWEST,
-  RELEASES,
-  type Release,
   releasedPaths,
   releasedText,
 } from '../../harness/releases/history.ts';
-import { assertCompatible, reportFlaky } from './guard.ts';
+import { assertCompatible } from './guard.ts';
 
 /** Fields that programs cannot rely on: ids, which differ in each run, and free text. */
 const LOOSE = /("(?:bootId|requestId|reason|detail)":)"[^"]*"/g;
@@ -38,48 +32,25 @@ function fingerprint(text: string): string {
   return JSON.stringify(examples.map(({ line: _, ...example }) => example));
 }
 
-/** The examples that need no further run. `e2e/manual/commands.slow.ts` runs the current ones. */
-const covered = new Set(['', ...PAGES.map(textOf)].map(fingerprint));
-
-function uncoveredPages(release: Release): string[] {
-  return releasedPaths(release, '.md').filter((page) => {
-    const examples = fingerprint(releasedText(release, page));
-    return !covered.has(examples) && covered.add(examples);
-  });
+/** The pages whose examples have changed. `e2e/manual/commands.slow.ts` runs the current ones. */
+function listChangedPages(): string[] {
+  const current = new Set(['', ...PAGES.map(textOf)].map(fingerprint));
+  return releasedPaths(BASELINE, '.md').filter(
+    (page) => !current.has(fingerprint(releasedText(BASELINE, page))),
+  );
 }
 
-function checkPage(t: TestContext, release: Release, page: string): Promise<void> {
-  // One page shows the current time with the year of its release.
-  const text = releasedText(release, page).replaceAll(
-    '"2026-..."',
-    `"${new Date().getUTCFullYear()}-..."`,
-  );
-  return runPage(t, withWildcards(text), 'sh', async (example, type) => {
+function checkPage(t: TestContext, page: string): Promise<void> {
+  return runPage(t, withWildcards(releasedText(BASELINE, page)), 'sh', async (example, type) => {
     const broken = await type().then(
       () => [],
       ({ message }) => [{ what: 'the example', how: message }],
     );
-    assertCompatible(release, `${page}: ${example.text}` as Check, broken);
+    assertCompatible(`${page}: ${example.text}` as Check, broken);
   });
 }
 
-describe('the examples of', { skip: missingHistory }, () => {
-  for (const release of isAllReleases ? RELEASES : [NEWEST]) {
-    // Each page starts a cluster. More at once would starve the other test files.
-    it(`${release} work`, { concurrency: 3 }, async (t) => {
-      const failures = new Map<string, string>();
-      const firstRuns = uncoveredPages(release).map((page) =>
-        t.test(page, async (t) => {
-          await checkPage(t, release, page).catch(({ message }) => failures.set(page, message));
-        }),
-      );
-      await Promise.all(firstRuns);
-      for (const [page, failure] of failures) {
-        await t.test(`${page}, rerun alone`, async (t) => {
-          await checkPage(t, release, page);
-          reportFlaky(t, release, page, failure);
-        });
-      }
-    });
-  }
+// Each page starts a cluster. More at once would starve the other test files.
+it("the baseline's examples work", { skip: missingHistory, concurrency: 3 }, async (t) => {
+  await Promise.all(listChangedPages().map((page) => t.test(page, (t) => checkPage(t, page))));
 });

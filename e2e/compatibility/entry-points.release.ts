@@ -1,13 +1,18 @@
 /**
- * The entry points that users and their pipelines call still exist: `make` targets, npm scripts and
- * package exports.
+ * The entry points that users and their pipelines call still exist: the `make` targets and npm scripts
+ * that the user's pages name, and the package's exports.
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { ROOT, textOf } from '../../harness/manual/pages.ts';
-import { missingHistory, RELEASES, releasedText } from '../../harness/releases/history.ts';
+import {
+  BASELINE,
+  missingHistory,
+  releasedPaths,
+  releasedText,
+} from '../../harness/releases/history.ts';
 import { assertCompatible, type Broken } from './guard.ts';
 
 /** The targets of a Makefile, each with the variables that its help text lists. */
@@ -43,34 +48,46 @@ function namesIn({ bin, exports, engines }: Record<string, object>): string[] {
   return [...Object.keys(bin ?? {}), ...conditions, JSON.stringify(engines)];
 }
 
-describe('make targets, npm scripts and package exports', { skip: missingHistory }, () => {
-  const targets = targetsIn(textOf('Makefile'));
-  const manifest = JSON.parse(textOf('package.json'));
+/** The names that follow this command in the baseline's pages for users. */
+function listDocumented(command: string): Set<string> {
+  const pages = releasedPaths(BASELINE, '.md').filter((page) =>
+    /^(?:README|docs\/(?!internals\/))/.test(page),
+  );
+  const text = pages.map((page) => releasedText(BASELINE, page)).join('\n');
+  return new Set(text.match(new RegExp(`(?<=\\b${command} )[a-z-]+`, 'g')));
+}
 
-  for (const release of RELEASES) {
-    it(`include all those of ${release}`, () => {
-      const broken: Broken[] = [];
-      const old = targetsIn(releasedText(release, 'Makefile'));
-      assert(old.size > 20);
-      for (const [name, variables] of old) {
-        const now = targets.get(name);
-        if (now === undefined) broken.push({ what: `make ${name}`, how: 'missing' });
-        for (const how of missingFor(name, manifest.scripts))
-          broken.push({ what: `make ${name}`, how });
-        for (const variable of variables.filter((one) => !now?.includes(one))) {
-          broken.push({ what: `make ${name} ${variable}=`, how: 'not in the help text' });
-        }
-      }
-      const { scripts, ...releasedManifest } = JSON.parse(releasedText(release, 'package.json'));
-      for (const name of Object.keys(scripts).filter((one) => !(one in manifest.scripts))) {
-        broken.push({ what: `npm run ${name}`, how: 'missing' });
-      }
-      for (const name of namesIn(releasedManifest).filter(
-        (one) => !namesIn(manifest).includes(one),
-      )) {
-        broken.push({ what: `the package, ${name}`, how: 'missing' });
-      }
-      assertCompatible(release, 'clone', broken);
-    });
-  }
+function findBrokenTargets(scripts: object): Broken[] {
+  const documented = listDocumented('make');
+  const old = [...targetsIn(releasedText(BASELINE, 'Makefile'))].filter(([name]) =>
+    documented.has(name),
+  );
+  assert(old.length > 10);
+  const targets = targetsIn(textOf('Makefile'));
+  return old.flatMap(([name, variables]) => {
+    const now = targets.get(name);
+    if (now === undefined) return [{ what: `make ${name}`, how: 'missing' }];
+    return [
+      ...missingFor(name, scripts).map((how) => ({ what: `make ${name}`, how })),
+      ...variables
+        .filter((variable) => !now.includes(variable))
+        .map((variable) => ({ what: `make ${name} ${variable}=`, how: 'not in the help text' })),
+    ];
+  });
+}
+
+describe("the baseline's entry points", { skip: missingHistory }, () => {
+  it('still exist', () => {
+    const manifest = JSON.parse(textOf('package.json'));
+    const oldManifest = JSON.parse(releasedText(BASELINE, 'package.json'));
+    assertCompatible('entry points', [
+      ...findBrokenTargets(manifest.scripts),
+      ...[...listDocumented('npm'), ...listDocumented('npm run')]
+        .filter((name) => name in oldManifest.scripts && !(name in manifest.scripts))
+        .map((name) => ({ what: `npm run ${name}`, how: 'missing' })),
+      ...namesIn(oldManifest)
+        .filter((name) => !namesIn(manifest).includes(name))
+        .map((name) => ({ what: `the package, ${name}`, how: 'missing' })),
+    ]);
+  });
 });

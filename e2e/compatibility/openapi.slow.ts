@@ -1,10 +1,10 @@
-/** Current nodes respond as the openapi.yaml of each release describes. */
+/** Current nodes respond as the openapi.yaml of the baseline describes. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { parse } from 'yaml';
 import { textOf } from '../../harness/manual/pages.ts';
-import { missingHistory, RELEASES_TO_RUN, releasedText } from '../../harness/releases/history.ts';
+import { BASELINE, missingHistory, releasedText } from '../../harness/releases/history.ts';
 import { type HasUrl, mustAppend } from '../../harness/support/http/client.ts';
 import { ConsumerAt, type Delivery } from '../../harness/support/http/consumers.ts';
 import { startCluster, startSecondary } from '../../harness/support/nodes/local.ts';
@@ -108,40 +108,34 @@ const TODAY = parse(textOf('openapi.yaml'));
 const currentClient = new StrictClient(TODAY);
 const OPERATIONS: OpenApiNode[] = Object.values<OpenApiNode>(TODAY.paths).flatMap(Object.values);
 
-describe('openapi.yaml of', { skip: missingHistory }, () => {
-  for (const release of RELEASES_TO_RUN) {
-    it(`${release} matches the status codes and responses of current nodes`, async (t) => {
-      const document = parse(releasedText(release, 'openapi.yaml'));
-      const client = new StrictClient(document);
-      const old = await nodesOf(t, await OldRelease.of(t, release));
-      const now = await nodesOf(t, null);
-      if ('/consumers' in document.paths) await Promise.all([old, now].map(createConsumer));
-      const broken: Broken[] = [];
-      for (const request of requestsFor(document)) {
-        const { node, method, target, headers, body = '', operation } = request;
-        const [before, after] = await sendToBoth(old[node] as HasUrl, now[node] as HasUrl, request);
-        const detail = [
-          method,
-          target,
-          JSON.stringify(headers),
-          body,
-          after.body.slice(0, 300),
-        ].join(' ');
-        if (before.status !== after.status) {
-          const what = `${node}: ${method} ${target} ${body}`.trim();
-          broken.push({ what, how: `${after.status} instead of ${before.status}`, detail });
-        }
-        const violations = client.violations(request, after);
-        const isSame = (one: OpenApiNode) => one.operationId === operation.operationId;
-        const today = OPERATIONS.find(isSame) ?? operation;
-        const next = currentClient.violations(
-          { ...request, operation: today },
-          withExtraField(after),
-        );
-        violations.push(...next.map((violation) => `in the next release: ${violation}`));
-        broken.push(...violations.map((how) => ({ what: operation.operationId, how, detail })));
+describe('openapi.yaml of the baseline', { skip: missingHistory }, () => {
+  it('matches the status codes and responses of current nodes', async (t) => {
+    const document = parse(releasedText(BASELINE, 'openapi.yaml'));
+    const client = new StrictClient(document);
+    const old = await nodesOf(t, await OldRelease.of(t, BASELINE));
+    const now = await nodesOf(t, null);
+    await Promise.all([old, now].map(createConsumer));
+    const broken: Broken[] = [];
+    for (const request of requestsFor(document)) {
+      const { node, method, target, headers, body = '', operation } = request;
+      const [before, after] = await sendToBoth(old[node] as HasUrl, now[node] as HasUrl, request);
+      const detail = [method, target, JSON.stringify(headers), body, after.body.slice(0, 300)].join(
+        ' ',
+      );
+      if (before.status !== after.status) {
+        const what = `${node}: ${method} ${target} ${body}`.trim();
+        broken.push({ what, how: `${after.status} instead of ${before.status}`, detail });
       }
-      assertCompatible(release, 'description', broken);
-    });
-  }
+      const violations = client.violations(request, after);
+      const isSame = (one: OpenApiNode) => one.operationId === operation.operationId;
+      const today = OPERATIONS.find(isSame) ?? operation;
+      const next = currentClient.violations(
+        { ...request, operation: today },
+        withExtraField(after),
+      );
+      violations.push(...next.map((violation) => `in the next release: ${violation}`));
+      broken.push(...violations.map((how) => ({ what: operation.operationId, how, detail })));
+    }
+    assertCompatible('openapi', broken);
+  });
 });

@@ -10,12 +10,7 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { ROOT, textOf } from '../../harness/manual/pages.ts';
 import { PYTHON, skip } from '../../harness/python/support.ts';
-import {
-  missingHistory,
-  RELEASES,
-  releasedPaths,
-  releasedText,
-} from '../../harness/releases/history.ts';
+import { BASELINE, missingHistory, releasedText } from '../../harness/releases/history.ts';
 import { importLibraries, type Libraries } from '../../harness/releases/libraries.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
 import * as client from '../../src/client.ts';
@@ -56,33 +51,29 @@ function listExports(libraries: Libraries): Map<string, string> {
       addMembers(`${name}.prototype`, value.prototype ?? null);
     }
   }
-  const { client, events, postgres } = libraries;
+  const { client, events, postgres } = libraries as Required<Libraries>;
   const log = new client.ReplicatedLogClient({ nodes: ['http://127.0.0.1:8080'] });
   addMembers('a client', log);
-  if (events) addMembers('an event log', new events.EventLog(log, { placed: events.event() }));
+  addMembers('an event log', new events.EventLog(log, { placed: events.event() }));
   const pool = { query: () => assert.fail() };
-  if (postgres) addMembers('an outbox', new postgres.Outbox(pool, log));
-  if (postgres?.ReadModel)
-    addMembers('a read model', new postgres.ReadModel(pool, log, { name: 'a', tags: ['a'] }));
+  addMembers('an outbox', new postgres.Outbox(pool, log));
+  addMembers('a read model', new postgres.ReadModel(pool, log, { name: 'a', tags: ['a'] }));
   return kinds;
 }
 
 describe('the public names', { skip: missingHistory }, () => {
-  for (const release of missingHistory ? [] : RELEASES) {
-    it(`of the JavaScript client include those of ${release}`, async () => {
-      const now = listExports(LIBRARIES);
-      const broken = [...listExports(await importLibraries(release))]
-        .filter(([name, kind]) => now.get(name) !== kind)
-        .map(([what]) => ({ what, how: now.has(what) ? `is a ${now.get(what)}` : 'missing' }));
-      assertCompatible(release, 'exports', broken);
-    });
+  it('of the JavaScript package include those of the baseline', async () => {
+    const now = listExports(LIBRARIES);
+    const broken = [...listExports(await importLibraries(BASELINE))]
+      .filter(([name, kind]) => now.get(name) !== kind)
+      .map(([what]) => ({ what, how: now.has(what) ? `is a ${now.get(what)}` : 'missing' }));
+    assertCompatible('exports', broken);
+  });
 
-    if (!releasedPaths(release, MODULE).includes(MODULE)) continue;
-    it(`of log.py include those of ${release}`, { skip }, (t) => {
-      const broken = comparePython(t, releasedText(release, MODULE), textOf(MODULE));
-      assertCompatible(release, 'python', broken);
-    });
-  }
+  it('of log.py include those of the baseline', { skip }, (t) => {
+    const broken = comparePython(t, releasedText(BASELINE, MODULE), textOf(MODULE));
+    assertCompatible('python', broken);
+  });
 });
 
 it('the comparison of Python modules reports each kind of break', { skip }, (t) => {

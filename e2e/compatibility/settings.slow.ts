@@ -1,5 +1,5 @@
 /**
- * A node accepts every setting that a release accepted, with the same default, and the same tokens
+ * A node accepts every setting that the baseline accepted, with the same default, and the same tokens
  * work.
  */
 import assert from 'node:assert/strict';
@@ -7,12 +7,7 @@ import { spawnSync } from 'node:child_process';
 import { tmpdir } from 'node:os';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import {
-  missingHistory,
-  RELEASES,
-  RELEASES_TO_RUN,
-  releasedProgram,
-} from '../../harness/releases/history.ts';
+import { BASELINE, missingHistory, releasedProgram } from '../../harness/releases/history.ts';
 import { request } from '../../harness/support/http/client.ts';
 import { startSecondary } from '../../harness/support/nodes/local.ts';
 import { OldRelease } from '../../harness/support/nodes/old-release.ts';
@@ -46,7 +41,7 @@ function defaultsIn(help: string): Map<string, string> {
   return new Map(rows.filter(([name]) => name !== ''));
 }
 
-/** The variables that a release's program rejects, for each of these environments. */
+/** The variables that the baseline's program rejects, for each of these environments. */
 function rejectedBy(program: string, environments: readonly object[]): Set<string>[] {
   const input = JSON.stringify(environments);
   const options = { cwd: tmpdir(), env: {}, input, encoding: 'utf8' } as const;
@@ -57,62 +52,57 @@ function rejectedBy(program: string, environments: readonly object[]): Set<strin
   return outputs.map((output) => new Set(output.match(/(?<=^configuration: )\w+/gm)));
 }
 
-describe('the settings of', { skip: missingHistory }, () => {
-  for (const release of RELEASES) {
-    it(`${release} are accepted and have the same defaults`, async () => {
-      const args = [await releasedProgram(release, 'master'), '--help'];
-      const help = spawnSync(process.execPath, args, { env: {}, encoding: 'utf8' }).stdout;
-      const now = defaultsIn(nodeHelp());
-      const old = defaultsIn(help);
-      assert(old.size > 30);
-      const broken: Broken[] = [];
-      for (const [name, fallback] of old) {
-        const today = now.get(name) ?? 'unknown setting';
-        // A later version may append a case to the default.
-        if (!today.startsWith(fallback))
-          broken.push({ what: `${name}, default ${fallback}`, how: today });
-      }
-      const names = [...old.keys()].filter((name) => name !== ELECTED);
-      const environments = VALUES.map((value) =>
-        Object.fromEntries(names.map((name) => [name, value])),
-      );
-      const kinds = RELEASES_TO_RUN.includes(release) ? (['master', 'secondary'] as const) : [];
-      for (const kind of kinds) {
-        const before = rejectedBy(await releasedProgram(release, kind), environments);
-        for (const [index, env] of environments.entries()) {
-          for (const how of configErrorsOf(kind, env)) {
-            const [name = ''] = how.split(' ');
-            if (!before[index]?.has(name))
-              broken.push({ what: `${name}=${VALUES[index]}`, how: `${kind}: ${how}` });
-          }
+describe('the settings of the baseline', { skip: missingHistory }, () => {
+  it('are accepted and have the same defaults', async () => {
+    const args = [await releasedProgram(BASELINE, 'master'), '--help'];
+    const help = spawnSync(process.execPath, args, { env: {}, encoding: 'utf8' }).stdout;
+    const now = defaultsIn(nodeHelp());
+    const old = defaultsIn(help);
+    assert(old.size > 30);
+    const broken: Broken[] = [];
+    for (const [name, fallback] of old) {
+      const today = now.get(name) ?? 'unknown setting';
+      // A later version may append a case to the default.
+      if (!today.startsWith(fallback))
+        broken.push({ what: `${name}, default ${fallback}`, how: today });
+    }
+    const names = [...old.keys()].filter((name) => name !== ELECTED);
+    const environments = VALUES.map((value) =>
+      Object.fromEntries(names.map((name) => [name, value])),
+    );
+    for (const kind of ['master', 'secondary'] as const) {
+      const before = rejectedBy(await releasedProgram(BASELINE, kind), environments);
+      for (const [index, env] of environments.entries()) {
+        for (const how of configErrorsOf(kind, env)) {
+          const [name = ''] = how.split(' ');
+          if (!before[index]?.has(name))
+            broken.push({ what: `${name}=${VALUES[index]}`, how: `${kind}: ${how}` });
         }
       }
-      assertCompatible(release, 'settings', broken);
-    });
-  }
+    }
+    assertCompatible('settings', broken);
+  });
 
-  for (const release of RELEASES_TO_RUN) {
-    it(`${release} accept the same bearer tokens, with or without quotes`, async (t) => {
-      const { starters } = await OldRelease.of(t, release);
-      const broken: Broken[] = [];
-      for (const quote of ['', '"', "'"]) {
-        const token = `${quote}a-secret-of-clients${quote}`;
-        const env = { API_TOKEN: token, CLUSTER_TOKEN: token };
-        const old = await starters.startSecondary(t, env);
-        const now = await startSecondary(t, env);
-        for (const sent of [token, token.replaceAll(quote, '')]) {
-          const headers = { authorization: `Bearer ${sent}` };
-          for (const path of ['/messages', '/heartbeat']) {
-            const statusAt = async ({ url }: typeof now) =>
-              (await request(url + path, { headers })).status;
-            const what = `${path} with the token ${sent}, configured as ${token}`;
-            const status = await statusAt(now);
-            if (status !== 200 && (await statusAt(old)) === 200)
-              broken.push({ what, how: `${status}` });
-          }
+  it('accept the same bearer tokens, with or without quotes', async (t) => {
+    const { starters } = await OldRelease.of(t, BASELINE);
+    const broken: Broken[] = [];
+    for (const quote of ['', '"', "'"]) {
+      const token = `${quote}a-secret-of-clients${quote}`;
+      const env = { API_TOKEN: token, CLUSTER_TOKEN: token };
+      const old = await starters.startSecondary(t, env);
+      const now = await startSecondary(t, env);
+      for (const sent of [token, token.replaceAll(quote, '')]) {
+        const headers = { authorization: `Bearer ${sent}` };
+        for (const path of ['/messages', '/heartbeat']) {
+          const statusAt = async ({ url }: typeof now) =>
+            (await request(url + path, { headers })).status;
+          const what = `${path} with the token ${sent}, configured as ${token}`;
+          const status = await statusAt(now);
+          if (status !== 200 && (await statusAt(old)) === 200)
+            broken.push({ what, how: `${status}` });
         }
       }
-      assertCompatible(release, 'tokens', broken);
-    });
-  }
+    }
+    assertCompatible('tokens', broken);
+  });
 });

@@ -1,11 +1,11 @@
 /**
- * The metrics and log events of each release still exist, because dashboards and alerts depend on
+ * The metrics and log events of the baseline still exist, because dashboards and alerts depend on
  * them.
  */
 import { readdirSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { ROOT, textOf } from '../../harness/manual/pages.ts';
-import { missingHistory, RELEASES } from '../../harness/releases/history.ts';
+import { BASELINE, missingHistory } from '../../harness/releases/history.ts';
 import type { LogLine } from '../../harness/support/nodes/node-process.ts';
 import { OldRelease } from '../../harness/support/nodes/old-release.ts';
 import { assertCompatible } from './guard.ts';
@@ -53,7 +53,7 @@ function isKnown(event: string): boolean {
   return SOURCES.some((source) => source.includes(`'${event}'`));
 }
 
-/** The metrics and log properties of a release that the current nodes did not emit. */
+/** The metrics and log properties of the baseline that the current nodes did not emit. */
 function missingFrom({ metrics, logs }: Telemetry, emitted: ReadonlySet<string>): string[] {
   const events = [...new Set(logs.map(({ event }) => event))];
   const checked = events.filter((event) => emitted.has(event) || !isKnown(event));
@@ -69,22 +69,17 @@ describe('metrics and log events', { skip: missingHistory }, () => {
       for (const one of [...queriedIn(metrics), ...logs.flatMap(filteredIn)]) emitted.add(one);
     };
     await runCurrent();
-    for (const release of RELEASES) {
-      await t.test(`of ${release}`, async (t) => {
-        const nodes = await OldRelease.of(t, release);
-        let lost = missingFrom(await runScenario(t, nodes), emitted);
-        // A busy machine causes extra events, but not in every round.
-        for (let round = 1; round < ROUNDS && lost.length > 0; round += 1) {
-          await runCurrent();
-          const again = missingFrom(await runScenario(t, nodes), emitted);
-          lost = lost.filter((one) => again.includes(one));
-        }
-        assertCompatible(
-          release,
-          'metrics and logs',
-          lost.map((what) => ({ what: `telemetry: ${what}`, how: 'no longer emitted' })),
-        );
-      });
+    const baseline = await OldRelease.of(t, BASELINE);
+    let lost = missingFrom(await runScenario(t, baseline), emitted);
+    // A busy machine causes extra events, but not in every round.
+    for (let round = 1; round < ROUNDS && lost.length > 0; round += 1) {
+      await runCurrent();
+      const again = missingFrom(await runScenario(t, baseline), emitted);
+      lost = lost.filter((one) => again.includes(one));
     }
+    assertCompatible(
+      'metrics and logs',
+      lost.map((what) => ({ what, how: 'not emitted' })),
+    );
   });
 });

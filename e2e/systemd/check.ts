@@ -12,8 +12,8 @@ import { waitFor } from '../../harness/support/wait.ts';
 import { Container, ENV_FILE, findObstacle, prepareDocker, removeContainers } from './container.ts';
 
 const EXIT_SKIPPED = 77;
-/** The last release whose unit had `DynamicUser=yes`. */
-const WITH_DYNAMIC_USER = '0.7.0';
+/** The commit of 0.7.0, the last release whose unit had `DynamicUser=yes`. */
+const WITH_DYNAMIC_USER = '12dad72e';
 const UNIT_FILE = '/etc/systemd/system/replicated-log.service';
 const CRON_FILE = '/etc/cron.daily/replicated-log';
 const DATA_DIR = '/var/lib/replicated-log';
@@ -245,7 +245,7 @@ describe('the steps from the unit of 0.7.0', { skip: missingHistory }, () => {
   for (const hasDisk of [false, true]) {
     it(`keep the log ${hasDisk ? 'on a mounted disk' : 'on the root disk'}`, async (t) => {
       t.after(removeContainers);
-      const steps = readSection('docs/operate/upgrading-older-releases.md', 'The systemd unit');
+      const steps = readSection('docs/operate/earlier-data.md', 'The systemd unit');
       const machine = await Container.boot();
       if (hasDisk) await machine.mountDisk(PRIVATE_DIR);
       await setUp(machine, '', releasedText(WITH_DYNAMIC_USER, 'docs/operate/production.md'));

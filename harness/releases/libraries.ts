@@ -21,8 +21,8 @@ export interface Libraries {
 const ENTRY_POINTS: readonly (keyof Libraries)[] = ['client', 'events', 'postgres', 'testing'];
 
 /** Each commit is built only once, into one bundle, so that its entry points share their classes. */
-export async function importLibraries(revision: string): Promise<Libraries> {
-  const root = await cacheSources(revision);
+export async function importLibraries(commit: string): Promise<Libraries> {
+  const root = await cacheSources(commit);
   const folder = join(root, 'libraries');
   await createOnce(folder, async (draft) => {
     const contents = ENTRY_POINTS.filter((name) => existsSync(join(root, `src/${name}.ts`)))

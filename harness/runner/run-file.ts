@@ -3,7 +3,6 @@ import { resolve } from 'node:path';
 import { run } from 'node:test';
 import type { TestEvent } from 'node:test/reporters';
 import { inspect } from 'node:util';
-import { findArea } from './selection.ts';
 
 /** The totals with which `node:test` ends a run. */
 const TOTAL = /^(?:tests|suites|pass|fail|cancelled|skipped|todo|duration_ms) [\d.]+$/;
@@ -59,11 +58,10 @@ function formatFailure(title: string, error: Error & { failureType?: string }): 
 
 /**
  * Ends the whole run unless the timer is refreshed; `endTogether` then kills its processes. A rerun would double the
- * wait, so the limit is far above the slowest test on a busy machine. One test runs all tests of a release.
+ * wait, so the limit is far above the slowest test on a busy machine.
  */
 function startWatchdog(file: string, readLastTitle: () => string): NodeJS.Timeout {
-  const minutesMax = findArea(file) === 'releases' ? 75 : 20;
-  const secondsMax = Number(process.env.TEST_SECONDS_MAX || minutesMax * 60);
+  const secondsMax = Number(process.env.TEST_SECONDS_MAX || 20 * 60);
   return setTimeout(() => {
     console.log(`\nthe last test that ended: ${readLastTitle()}`);
     console.log(`\nhung: no test of ${file} has ended for ${secondsMax} s`);

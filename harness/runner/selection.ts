@@ -35,12 +35,11 @@ const DETERMINISTIC = [
 /** The steps of `make release-check` that run test files. A file is in the first that matches. */
 const AREAS = {
   simulations: inE2e('simulations'),
-  releases: inE2e('compatibility/own-tests'),
   docker: ['e2e/deployment/docker.release.', 'e2e/deployment/starts/compose.'],
   swarm: ['e2e/deployment/starts/swarm.'],
   soak: ['e2e/deployment/docker-variants.', 'e2e/package/git-address.'],
   storage: ['test/lib/server/storage/', ...inE2e('storage', 'backup')],
-  compatibility: inE2e('compatibility'),
+  compatibility: inE2e('compatibility', 'stored-data'),
   clients: [
     ...['test/lib/sdk/client/', 'test/lib/sdk/events/', 'test/python/'],
     ...inE2e('client', 'tags', 'jobs', 'entities', 'python', 'cli', 'start-log'),
@@ -60,7 +59,7 @@ const AREAS = {
 type Area = keyof typeof AREAS;
 
 /** Their files run apart from others: they keep all cores busy, or add a network, which fails a browser's requests. */
-const EXCLUSIVE: readonly Area[] = ['simulations', 'releases', 'docker', 'soak', 'swarm'];
+const EXCLUSIVE: readonly Area[] = ['simulations', 'docker', 'soak', 'swarm'];
 
 /** `make test-all` runs these without coverage, because other tests cover the same lines. */
 const UNCOUNTED = [
@@ -108,9 +107,8 @@ export function selectFiles(flag: Flag): string[] {
   return all.filter((file) => findArea(file) === part);
 }
 
-/** The releases' tests are not rerun as a whole, because they rerun single files themselves. */
 export function mayRerun(file: string): boolean {
-  return !isListed(file, DETERMINISTIC) && findArea(file) !== 'releases';
+  return !isListed(file, DETERMINISTIC);
 }
 
 export function findArea(file: string): Area {

@@ -43,13 +43,11 @@ describe('the release check', () => {
     });
   }
 
-  for (const step of ['compatibility', 'release-tests']) {
-    it(`exits with 1 if ${step} lacks the commits of the releases`, (t) => {
-      const { status, stdout } = runReleaseCheck(t, { STEPS: step });
-      assert.equal(status, 1);
-      assert.match(stdout, new RegExp(`^failed step: ${step} .*lacks the commits`, 'm'));
-    });
-  }
+  it('exits with 1 if compatibility lacks the commits of the releases', (t) => {
+    const { status, stdout } = runReleaseCheck(t, { STEPS: 'compatibility' });
+    assert.equal(status, 1);
+    assert.match(stdout, /^failed step: compatibility .*lacks the commits/m);
+  });
 
   it('exits with 1 after a flaky file, and resumes only that step', (t) => {
     const project = createProject(t);
@@ -60,18 +58,17 @@ describe('the release check', () => {
     assert.deepEqual(resumed.stdout.match(/\w+(?= \(passed earlier)/g), ['storage']);
   });
 
-  it('exits with 1 if a cluster has no images for the upgrades', (t) => {
+  it('exits with 1 if a cluster has no image for the upgrade', (t) => {
     const { status, stdout } = runReleaseCheck(t, { STEPS: 'kubernetes', CONTEXT: 'kind' });
     assert.equal(status, 1);
-    assert.match(stdout, /need PREVIOUS_IMAGE and OLD_IMAGE/);
+    assert.match(stdout, /needs PREVIOUS_IMAGE/);
   });
 
   it('exits with 0 if the selected steps pass, and lists the others', (t) => {
-    const images = { PREVIOUS_IMAGE: 'previous', OLD_IMAGE: 'old' };
     const { status, stdout } = runReleaseCheck(t, {
       STEPS: 'model kubernetes',
       CONTEXT: 'kind',
-      ...images,
+      PREVIOUS_IMAGE: 'previous',
     });
     assert.equal(status, 0);
     assert.match(stdout, /^skipped step: compose \(not in STEPS\)$/m);

@@ -5,7 +5,7 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { isThorough } from '../../../harness/releases/history.ts';
+import { isInDepth } from '../../../harness/support/depth.ts';
 import {
   health,
   messages,
@@ -62,7 +62,7 @@ describe('a rolling restart of in-memory nodes', () => {
   });
 });
 
-if (isThorough) {
+if (isInDepth) {
   describe('a rolling restart of members that lose their disks', () => {
     it('keeps the log and the ability to elect a master', async (t) => {
       const members = await processes.startMembers(t);

@@ -6,26 +6,21 @@
  *   IMAGE=name           an image of this checkout that the cluster can run, as after `make image` and
  *                        `kind load docker-image replicated-log`; default: replicated-log
  *   PREVIOUS_IMAGE=name  the image of the previous release; without it, `upgrade` is skipped
- *   OLD_IMAGE=name       the image of 0.7.0; without it, `stalled-upgrade` is skipped
- *   ONLY=regex           selects scenarios: self-check, failover, upgrade, stalled-upgrade
+ *   ONLY=regex           selects scenarios: self-check, failover, upgrade
  */
 import { checkFailover } from './failover.ts';
 import { Namespace } from './namespace.ts';
 import type { Scenario } from './scenario.ts';
 import { checkFixedMaster } from './self-check.ts';
-import { checkStalledUpgrade, checkUpgrade } from './upgrade.ts';
+import { checkUpgrade } from './upgrade.ts';
 
-const { CONTEXT, IMAGE, PREVIOUS_IMAGE, OLD_IMAGE, ONLY = '' } = process.env;
+const { CONTEXT, IMAGE, PREVIOUS_IMAGE, ONLY = '' } = process.env;
 const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'self-check': checkFixedMaster,
   failover: checkFailover,
   upgrade: async (context) => {
     if (PREVIOUS_IMAGE) await checkUpgrade(context, PREVIOUS_IMAGE);
     else console.log('    skipped: the upgrade on Kubernetes (PREVIOUS_IMAGE is not set)');
-  },
-  'stalled-upgrade': async (context) => {
-    if (OLD_IMAGE) await checkStalledUpgrade(context, OLD_IMAGE);
-    else console.log('    skipped: the upgrade from 0.7.0 on Kubernetes (OLD_IMAGE is not set)');
   },
 };
 

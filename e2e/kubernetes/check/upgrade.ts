@@ -1,11 +1,10 @@
-/** Upgrades of the three members by the manual's commands, while a client appends. */
+/** The rolling update of the three members by the manual's command, while a client appends. */
 import assert from 'node:assert/strict';
-import { findCommand, findCommands } from '../../../harness/deploy/kubernetes-manual.ts';
+import { findCommand } from '../../../harness/deploy/kubernetes-manual.ts';
 import { Members, PODS } from './members.ts';
 import type { Namespace } from './namespace.ts';
 import type { ScenarioContext } from './scenario.ts';
 
-/** The ordinary rolling update. */
 export async function checkUpgrade(
   { namespace, image, step }: ScenarioContext,
   previousImage: string,
@@ -25,54 +24,16 @@ export async function checkUpgrade(
   });
 }
 
-/** The upgrade from 0.7.0, whose members reject a restarted one while they list two by IP address. */
-export async function checkStalledUpgrade(
-  { namespace, image, step }: ScenarioContext,
-  oldImage: string,
-): Promise<void> {
-  const members = new Members(namespace, image);
-
-  await step('deploy 0.7.0, and replace two pods with late DNS', async () => {
-    // As in the manifest of 0.7.0.
-    namespace.edit('failover/node.yaml', ', rollingUpdate: { partition: 0 }', '');
-    await members.deploy(oldImage);
-    await replaceSecondaries(namespace, members, (pod) =>
-      namespace.waitFor(`the address of ${pod}`, async () =>
-        (await members.listByAddress()).includes(pod),
-      ),
-    );
-  });
-
-  await step('the rolling update stalls', async () => {
-    await namespace.run(withImage(findCommand('deployment', 'Update', 'kubectl set image'), image));
-    await namespace.waitFor('the rejection', () =>
-      namespace.succeeds('kubectl logs node-2 | grep other-cluster'),
-    );
-  });
-
-  await step('the upgrade steps complete it', async () => {
-    const commands = findCommands('upgrading-older-releases', 'Members on Kubernetes', 'set image');
-    await namespace.run(withImage(commands, image));
-    await waitUntilUpgraded(namespace, members, image);
-    return members.assertNothingLost();
-  });
-}
-
 function withImage(commands: string, image: string): string {
   return commands.replace('replicated-log:2', image);
 }
 
 /** Makes the first pod the master, and deletes the others in turn. */
-async function replaceSecondaries(
-  namespace: Namespace,
-  members: Members,
-  afterDelete?: (pod: string) => Promise<unknown>,
-): Promise<void> {
+async function replaceSecondaries(namespace: Namespace, members: Members): Promise<void> {
   const [first, ...others] = PODS as [string, ...string[]];
   for (const pod of others) {
     if ((await members.findMaster()) !== first) await members.command(first, `handover ${first}`);
     await namespace.run(`kubectl delete pod ${pod}`);
-    await afterDelete?.(pod);
     await members.waitUntilRolledOut();
   }
 }

@@ -28,9 +28,9 @@ export class OldRelease implements Runtime<NodeProcess> {
     this.#path = path;
   }
 
-  /** @param revision a version such as `0.7.0`, or the id of a commit that is no release */
-  static async of(_t: TestContext, revision: string): Promise<OldRelease> {
-    return new OldRelease(dirname(await releasedProgram(revision, 'master')));
+  /** @param commit the id of a commit, such as `BASELINE` */
+  static async of(_t: TestContext, commit: string): Promise<OldRelease> {
+    return new OldRelease(dirname(await releasedProgram(commit, 'master')));
   }
 
   spawn(entry: Entry, environment: Environment): NodeProcess {

@@ -1,4 +1,4 @@
-/** Rollouts that change the `SECONDARIES` of a fixed master, as they worked with 0.1.0. */
+/** Rollouts that change the `SECONDARIES` of a fixed master. */
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import {
@@ -6,8 +6,8 @@ import {
   mustAppend,
   untilHealth,
   waitForMessages,
-} from '../../../harness/support/http/client.ts';
-import { processes } from '../../../harness/support/nodes/processes.ts';
+} from '../../harness/support/http/client.ts';
+import { processes } from '../../harness/support/nodes/processes.ts';
 
 /** A master counts as live for longer than a test may run, so no test passes by waiting. */
 const RARE_HEARTBEATS = { HEARTBEAT_INTERVAL_MS: 600_000, HEARTBEAT_TIMEOUT_MS: 30_000 };

@@ -1,9 +1,4 @@
-/**
- * Programs that worked with the client of 0.1.0-b get the same results today: behind proxies, with a mocked `fetch`, with one
- * connection and with fake timers. To check that a case describes a release, run it with that release's client and nodes:
- *
- *     RELEASE=0.1.0-b npm test -- e2e/compatibility/environments.release.ts
- */
+/** A program gets the same results behind proxies, with a mocked `fetch`, with one connection and with fake timers. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -14,18 +9,15 @@ import { before, describe, it, type TestContext } from 'node:test';
 import { build } from 'esbuild';
 import { ROOT } from '../../harness/manual/pages.ts';
 import { openNode } from '../../harness/platforms/platforms.ts';
-import { releasedFolder } from '../../harness/releases/history.ts';
 import { type HasUrl, messages, request } from '../../harness/support/http/client.ts';
 import { startProxy } from '../../harness/support/http/http-proxy.ts';
 import { startRecovered } from '../../harness/support/nodes/local.ts';
-import { OldRelease } from '../../harness/support/nodes/old-release.ts';
 import { DEADLINE_MS } from '../../harness/support/wait.ts';
 import type { Receipt } from '../../src/client.ts';
 
 const { options } = await import(new URL('../../harness/support/bundle.mjs', import.meta.url).href);
 
-const { RELEASE } = process.env;
-const PROGRAM = join(ROOT, 'e2e/compatibility/environments/program.mjs');
+const PROGRAM = join(ROOT, 'e2e/client/environments/program.mjs');
 const CLIENT = join(ROOT, 'node_modules/.cache/environments/client.cjs');
 const NODE_20 = '20.20.2';
 const TOKEN = 'a-secret-of-clients';
@@ -69,23 +61,17 @@ interface Result {
   }[];
 }
 
-async function startNode(t: TestContext): Promise<HasUrl> {
-  if (RELEASE === undefined) return startRecovered(t, []);
-  return (await OldRelease.of(t, RELEASE)).starters.startRecovered(t, []);
-}
-
 /** Bundles the client as CommonJS, which Jest loads. */
-async function bundleClient(t: TestContext): Promise<void> {
-  const root = RELEASE === undefined ? ROOT : releasedFolder(t, RELEASE, 'src');
-  const entryPoints = [join(root, 'src/client.ts')];
+async function bundleClient(): Promise<void> {
+  const entryPoints = [join(ROOT, 'src/client.ts')];
   await build({ ...options, entryPoints, format: 'cjs', outfile: CLIENT });
 }
 
 let bundling: Promise<void> | undefined;
 
 /** Runs the program, which must exit with code 0. */
-async function runProgram(t: TestContext, { url }: HasUrl, setup: Setup = {}): Promise<Result> {
-  bundling ??= bundleClient(t);
+async function runProgram({ url }: HasUrl, setup: Setup = {}): Promise<Result> {
+  bundling ??= bundleClient();
   await bundling;
   const argument = JSON.stringify({ ...setup, client: CLIENT, url, token: TOKEN });
   const args = ['--no-warnings', PROGRAM, argument];
@@ -131,15 +117,15 @@ async function checkWithNode(
   setup: Setup,
   proxy?: (node: HasUrl) => Promise<HasUrl>,
 ) {
-  const node = await startNode(t);
-  const result = await runProgram(t, (await proxy?.(node)) ?? node, setup);
+  const node = await startRecovered(t, []);
+  const result = await runProgram((await proxy?.(node)) ?? node, setup);
   assertAppended(result, await messages(node));
 }
 
 /** Runs the program against the mock. The node only detects requests that bypass the mock. */
 async function checkWithMock(t: TestContext, setup: Setup): Promise<void> {
-  const node = await startNode(t);
-  const result = await runProgram(t, node, setup);
+  const node = await startRecovered(t, []);
+  const result = await runProgram(node, setup);
   assert.deepEqual(await messages(node), []);
   const log = result.requests.map(({ body }) => body.message);
   assertAppended(result, log);
@@ -247,14 +233,14 @@ describe('a program appends sequentially and concurrently, and exits', { concurr
 
 describe('each append of a program', () => {
   it('has a distinct UUID as receipt.key', async (t) => {
-    const { receipts } = await runProgram(t, await startNode(t));
+    const { receipts } = await runProgram(await startRecovered(t, []));
     for (const { key } of receipts) assert.match(key, UUID);
     assert.equal(new Set(receipts.map(({ key }) => key)).size, MESSAGES.length);
   });
 
   it('is observed by append_duration_seconds', async (t) => {
-    const node = await startNode(t);
-    await runProgram(t, node);
+    const node = await startRecovered(t, []);
+    await runProgram(node);
     const { body } = await request(`${node.url}/metrics`);
     const counts = [...body.matchAll(/^\w*append_duration_seconds_count\S* (\d+)$/gm)];
     const total = counts.reduce((sum, [, count]) => sum + Number(count), 0);

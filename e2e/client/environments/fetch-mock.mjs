@@ -1,4 +1,4 @@
-/** A `fetch` mock as users wrote it for the client of 0.1.0-b: it implements only `POST /messages`. */
+/** A `fetch` mock that implements only `POST /messages`. */
 
 /**
  * @param otherPaths the status for any other path, or `'throw'`

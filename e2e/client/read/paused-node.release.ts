@@ -191,27 +191,3 @@ it("after a pause of the first node, the next read has the program's own append"
   disableHedging(t);
   assert.deepEqual((await client.read()).messages, ['a', 'b', 'c']);
 });
-
-describe('a program that assigns to a setting of log.py', { skip, concurrency: true }, () => {
-  for (const name of ['SILENCE_S', 'TAIL_IDLE_S']) {
-    it(`reconnects an idle tail after ${name}`, async (t) => {
-      const node = await fakeNode(t, (res) => res.writeHead(200).flushHeaders());
-      python(t, [node], `import log\nlog.${name} /= 400\nnext(Log(*nodes).follow())`);
-      await waitFor('five connections', () => node.seen.length >= 5);
-    });
-  }
-
-  for (const name of ['ELSEWHERE', 'WRONG_NODE']) {
-    it(`tries the next node after a status in ${name}`, async (t) => {
-      const nodes = [await fakeNode(t, rejectWith(429, 'limited')), await startLaggingNode(t)];
-      const run = python(t, nodes, `import log\nlog.${name} += (429,)\nprint(Log(*nodes).read())`);
-      assert.equal(await run.succeeded(), "['a']\n");
-    });
-  }
-
-  it('lets an append wait for WAIT_S', async (t) => {
-    const node = await fakeNode(t, (res) => json(res, 201, { seq: 1 }));
-    await python(t, [node], 'import log\nlog.WAIT_S = 20\nLog(*nodes * 2).append("a")').succeeded();
-    assert.equal(node.seen[0]?.headers.prefer, 'wait=20');
-  });
-});

@@ -62,8 +62,7 @@ async function appendConcurrently(client, step) {
 async function consumeOne(client) {
   process.stderr.write('consuming\n');
   const stop = new AbortController();
-  // Older releases have no consumers.
-  await client.consume?.('one', { signal: stop.signal }, () => stop.abort());
+  await client.consume('one', { signal: stop.signal }, () => stop.abort());
 }
 
 // Each workload starts with a new client, so that neither profits from a fallback that the other has triggered.

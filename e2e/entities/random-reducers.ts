@@ -1,6 +1,6 @@
-/** Seeded reducers and histories that use constants, defaults and transforms in every way that a release allows. */
+/** Seeded reducers and histories that use constants, defaults and transforms in every way that the manual allows. */
 import { z } from 'zod';
-import { seededRandom } from '../../../src/lib/server/runtime/random.ts';
+import { seededRandom } from '../../src/lib/server/runtime/random.ts';
 
 interface Review {
   notes: number[];
@@ -16,7 +16,7 @@ export interface State {
 }
 
 /** The constants and the schema of one process. Each run needs its own, because a wrong run modifies them. */
-function createConstants() {
+function createConstants(mutates: boolean) {
   const PLANS = { free: { seats: 1 }, pro: { seats: 10 } };
   const plan = z.enum(['free', 'pro']).nullable();
   const toPlan = (code: 'free' | 'pro' | null) => PLANS[code ?? 'pro'];
@@ -28,7 +28,16 @@ function createConstants() {
     plan: plan.transform(toPlan),
     plans: z.array(plan).transform((codes) => new Set(codes.map(toPlan))),
   });
-  return { PLANS, schema, EMPTY: createState(), NEW_REVIEW: { notes: [] }, LABELS: new Set([0]) };
+  /** Only an `evolve` that modifies its state must copy the constants that it stores. */
+  const copy = <Value>(value: Value) => (mutates ? structuredClone(value) : value);
+  return {
+    PLANS,
+    schema,
+    copy,
+    EMPTY: createState(),
+    NEW_REVIEW: { notes: [] },
+    LABELS: new Set([0]),
+  };
 }
 
 function createState(): State {
@@ -48,15 +57,15 @@ const modify =
 
 const STEPS = {
   add: modify(({ items }, { n }) => items.push({ n })),
-  remove: (state, _, { EMPTY }) =>
-    state.items.length > 1 ? { ...state, items: state.items.slice(1) } : EMPTY,
-  reset: (_state, _event, { EMPTY }) => EMPTY,
-  spread: ({ items }, _, { EMPTY }) => ({ ...EMPTY, items }),
-  review: (state, _, { NEW_REVIEW }) => ({ ...state, review: { ...NEW_REVIEW } }),
+  remove: (state, _, { EMPTY, copy }) =>
+    state.items.length > 1 ? { ...state, items: state.items.slice(1) } : copy(EMPTY),
+  reset: (_state, _event, { EMPTY, copy }) => copy(EMPTY),
+  spread: ({ items }, _, { EMPTY, copy }) => ({ ...copy(EMPTY), items }),
+  review: (state, _, { NEW_REVIEW, copy }) => ({ ...state, review: { ...copy(NEW_REVIEW) } }),
   note: modify(({ review }, { n }) => review.notes.push(n)),
-  task: modify(({ tasks }, { n }, { NEW_REVIEW }) => tasks.set(n % 4, NEW_REVIEW)),
+  task: modify(({ tasks }, { n }, { NEW_REVIEW, copy }) => tasks.set(n % 4, copy(NEW_REVIEW))),
   noteOnTask: modify(({ tasks }, { n }) => tasks.get(n % 4)?.notes.push(n)),
-  resetLabels: (state, _, { LABELS }) => ({ ...state, labels: LABELS }),
+  resetLabels: (state, _, { LABELS, copy }) => ({ ...state, labels: copy(LABELS) }),
   label: modify(({ labels }, { n }) => labels.add(n % 7)),
   storeDefault: (state, { access }) => ({ ...state, access }),
   modifyDefault(state, { access, n }) {
@@ -64,7 +73,7 @@ const STEPS = {
     return { ...state, access };
   },
   promote: modify(({ access }, { n }) => access.admins.push(n)),
-  storePlan: (state, { plan }) => ({ ...state, plan }),
+  storePlan: (state, { plan }, { copy }) => ({ ...state, plan: copy(plan) }),
   comparePlan: (state, { plan }, { PLANS }) => ({
     ...state,
     proCount: state.proCount + Number(plan === PLANS.pro),
@@ -113,7 +122,7 @@ export function generateScenario(seed: number, owners: readonly string[]) {
 
 /** The rules of an entity, as a process defines them at its start. */
 export function createProgram({ mutates }: Pick<Scenario, 'mutates'>) {
-  const constants = createConstants();
+  const constants = createConstants(mutates);
   const evolve = (state: State, event: Fields): State => {
     const step = selectStep(event);
     const own = mutates ? state : structuredClone(state);
@@ -122,16 +131,14 @@ export function createProgram({ mutates }: Pick<Scenario, 'mutates'>) {
   return { schema: constants.schema, initial: () => constants.EMPTY, evolve };
 }
 
-/** The correct state: with new constants for each event, nothing is ever shared. */
+/** The correct state: with a copy of each constant and default, nothing is ever shared. */
 export function computeExpected({ history }: Scenario, owner: string): State {
-  const constants = createConstants();
+  const constants = createConstants(true);
   let state = createState();
   for (const stored of history.filter((event) => event.owner === owner)) {
     const event = constants.schema.parse(stored);
     const step = selectStep(event);
-    const { EMPTY, NEW_REVIEW, LABELS } = constants;
-    const fresh = { ...constants, ...structuredClone({ EMPTY, NEW_REVIEW, LABELS }) };
-    state = step(state, { ...event, access: structuredClone(event.access) }, fresh) ?? state;
+    state = step(state, { ...event, access: structuredClone(event.access) }, constants) ?? state;
   }
   return state;
 }

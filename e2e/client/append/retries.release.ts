@@ -1,4 +1,4 @@
-/** User programs that rely on how the JavaScript client of 0.1.0 retries and waits for appends. */
+/** How appends retry and wait during an outage, and at a master that has no room for another waiter. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type Fault, startLossyProxy } from '../../../harness/sdk/client/lossy-proxy.ts';
