@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { Dice, seeds } from '../../../harness/server/support.ts';
 import { apply, create } from '../../../harness/streams/support.ts';
 import { range } from '../../../harness/support/range.ts';
-import { type Command, encode } from '../../../src/lib/streams/commands.ts';
+import { encode, NO_DATA } from '../../../src/lib/streams/commands.ts';
 import { Content } from '../../../src/lib/streams/content.ts';
 import { StateMachine } from '../../../src/lib/streams/state-machine.ts';
 import { isExpired, type Stream } from '../../../src/lib/streams/stream.ts';
@@ -74,14 +74,7 @@ it('resolves every spelling of a path, and keeps streams that are stored under a
   assert.equal(machine.resolve('/%7e'), '/~');
 });
 
-it('writes format 3 only for commands that a gateway of format 2 would apply differently', () => {
-  const commands: Command[] = [
-    create('/a'),
-    create('/f', { hasOwnOrigin: true }),
-    { op: 'delete', path: '/a', ifMatch: [] },
-    { op: 'end', of: 1, index: 1, hasOwnOrigin: true },
-  ];
-  const formatOf = (command: Command) =>
-    `${encode({ id: '', known: 0, writes: [{ command, data: Buffer.alloc(0) }] })}`[8];
-  assert.deepEqual(commands.map(formatOf), ['2', '3', '3', '3']);
+it('writes format 4, the newest that a gateway of 0.11.0 reads', () => {
+  const writes = [{ command: create('/a'), data: NO_DATA }];
+  assert.match(`${encode({ id: '', known: 0, writes })}`, /^streams\/4 /);
 });
