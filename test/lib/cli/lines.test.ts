@@ -1,6 +1,7 @@
-/** Splitting input into lines, for all common encodings and line endings. */
+/** Splitting input into lines, for all common line endings. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { NOT_TEXT } from '../../../harness/support/not-text.ts';
 import { InputLines } from '../../../src/lib/cli/lines.ts';
 import { MESSAGE_BYTES_CEILING } from '../../../src/lib/protocol/limits.ts';
 
@@ -24,12 +25,10 @@ describe('lines', () => {
     ['keep a lone CR if the input has an LF', 'a\nb\rc', ['a', 'b\rc']],
     ['lose their byte order marks, also in concatenated files', '\ufeffa\n\ufeffb\n', ['a', 'b']],
     ['are absent from a file with only a byte order mark', '\ufeff', []],
-    ['may be UTF-16LE', utf16('\ufeffGrüße\r\n世਀界\r\n🎉'), ['Grüße', '世਀界', '🎉']],
-    ['may be UTF-16BE', utf16('\ufeffa\nĀਊ🎉\n').swap16(), ['a', 'Āਊ🎉']],
-    ['may contain a NUL', 'a\0b\n', ['a\0b']],
+    ['may contain a replacement character', '\ufffd\n', ['\ufffd']],
   ] as const) {
     it(`${name}, for any chunking`, () => {
-      const whole = Buffer.from(input as string);
+      const whole = Buffer.from(input);
       for (let at = 0; at <= whole.length; at += 1) {
         assert.deepEqual(
           linesIn(whole.subarray(0, at), whole.subarray(at)),
@@ -41,22 +40,22 @@ describe('lines', () => {
     });
   }
 
-  const bad = Buffer.from([0xff, 0xfe, 0x61, 0, 0x0a, 0, 0, 0xd8, 0x62, 0, 0x0a, 0]);
-  for (const [name, input, message] of [
-    ['Latin-1', Buffer.from('a\n\xfc\n', 'latin1'), /^line 2 is not valid UTF-8$/],
-    ['UTF-16 with a lone surrogate', bad, /^line 2 is not valid/],
-    ['UTF-16 with half a code unit', bad.subarray(0, 7), /^line 2 is not valid/],
-    ['UTF-16LE without a byte order mark', utf16('a\r\nb\r\n'), /^line 1 .*UTF-16/],
-    ['UTF-16BE without a byte order mark', utf16('a\nb').swap16(), /^line 1 .*UTF-16/],
-    ['Chinese UTF-16 without a byte order mark', utf16('世界\n世界\n'), /^line 2 .*UTF-16/],
-    ['UTF-32', utf16('\ufeff\0a\0\n\0'), /^line 1 .*NUL/],
-    [
-      'over 10 MiB once converted to UTF-8',
-      utf16(`\ufeff${'世'.repeat(4e6)}\n`),
-      /^line 1 has more than/,
-    ],
-  ] as const) {
+  for (const [name, encode] of Object.entries(NOT_TEXT)) {
     it(`are rejected with exit code 65 if they are ${name}`, () => {
+      const expected = { message: /^line 1 .*; save it as UTF-8$/, exitCode: 65 };
+      for (const text of ['a', 'a\n', 'a\r\n', 'a\r'])
+        assert.throws(() => linesIn(encode(text)), expected);
+    });
+  }
+
+  for (const [name, input, message] of [
+    ['Latin-1 in line 2', Buffer.from('a\n\xfc\n', 'latin1'), /^line 2 is not valid UTF-8/],
+    ['Latin-1 after a CR', Buffer.from('a\r\xfc\r', 'latin1'), /^line 2 is not valid UTF-8/],
+    ['UTF-16 with a NUL only inside a line', utf16('a世'), /^line 1 has a NUL/],
+    ['Chinese UTF-16 without a byte order mark', utf16('世界\n世界\n'), /^line 2 .*UTF-16/],
+    ['a complete line over 10 MiB', Buffer.from(`${'世'.repeat(4e6)}\n`), /^line 1 has more than/],
+  ] as const) {
+    it(`are rejected with the line number for ${name}`, () => {
       assert.throws(() => linesIn(input), { message, exitCode: 65 });
     });
   }

@@ -5,6 +5,7 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { newDirectory } from '../../../harness/support/directory.ts';
+import { NOT_TEXT } from '../../../harness/support/not-text.ts';
 import { PermanentError, Snooze } from '../../../src/client.ts';
 import { parseOutcome, takeOutcome } from '../../../src/lib/cli/consume/outcome.ts';
 
@@ -59,6 +60,22 @@ describe('an outcome file', () => {
     assert.equal(takeOutcome(path)?.message.length, 4096 - 'permanent '.length);
     assert.equal(existsSync(path), false);
   });
+
+  it('is cut before a character that its first 4096 bytes split', (t) => {
+    const path = join(newDirectory(t), 'outcome');
+    writeFileSync(path, `permanent xxx${'🎉'.repeat(2000)}`);
+    assert.deepEqual(takeOutcome(path), new PermanentError(`xxx${'🎉'.repeat(1020)}`));
+  });
+
+  for (const [name, encode] of Object.entries(NOT_TEXT)) {
+    it(`is an ordinary failure if it is ${name}`, (t) => {
+      const path = join(newDirectory(t), 'outcome');
+      writeFileSync(path, encode('permanent a'));
+      const error = takeOutcome(path);
+      assert.equal(error?.constructor, Error);
+      assert.match(error.message, /^cannot read \$REPLICATED_LOG_OUTCOME: .*; save it as UTF-8$/);
+    });
+  }
 
   it('is a failure if it cannot be read', (t) => {
     const path = join(newDirectory(t), 'outcome');

@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import { PermanentError, Snooze } from '../../../client.ts';
 import { UNITS_MS } from '../../protocol/encoding/parse-time.ts';
+import { decodeText } from '../../protocol/encoding/text.ts';
 import { parseDuration } from '../duration.ts';
 
 /** How much of the file is read. It is enough for the longest error of a dead letter. */
@@ -39,8 +40,7 @@ export function takeOutcome(path: string): Error | null {
   try {
     // Opening a FIFO would otherwise block the worker.
     file = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
-    const bytes = Buffer.alloc(BYTES_MAX);
-    return parseOutcome(bytes.toString('utf8', 0, readSync(file, bytes)));
+    return parseOutcome(readText(file));
   } catch (error) {
     const { code = '', message } = error as NodeJS.ErrnoException;
     if (['ENOENT', 'ENOTDIR'].includes(code) || !isWritable(dirname(path))) return null;
@@ -49,6 +49,18 @@ export function takeOutcome(path: string): Error | null {
     if (file !== null) closeSync(file);
     removeOutcome(path);
   }
+}
+
+/** Reads the whole characters among the first `BYTES_MAX` bytes. */
+function readText(file: number): string {
+  const bytes = Buffer.alloc(BYTES_MAX + 1);
+  let end = Math.min(readSync(file, bytes), BYTES_MAX);
+  while (end > BYTES_MAX - 3 && isContinuationByte(bytes[end] as number)) end -= 1;
+  return decodeText(bytes.subarray(0, end), (reason) => new Error(`the file ${reason}`));
+}
+
+function isContinuationByte(byte: number): boolean {
+  return (byte & 0xc0) === 0x80;
 }
 
 function removeOutcome(path: string): void {
