@@ -38,6 +38,6 @@ if (first === 'master' || first === 'secondary') {
   const warning = describeUnusedVolume('/data', process.env);
   if (warning !== null) console.error(warning);
 }
-// The CLI derives its program name from argv[1], so the commands that it prints stay runnable.
+// `demo` starts its nodes with the script in argv[1].
 process.argv[1] = fileURLToPath(new URL('../../src/cli.ts', import.meta.url));
 await import('../../src/cli.ts');

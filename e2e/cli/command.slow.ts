@@ -1,6 +1,6 @@
 /** The `replicated-log` command against real nodes: its output and exit codes. */
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { serveSecondary } from '../../harness/server/replication/secondary-server.ts';
@@ -132,7 +132,7 @@ describe('the command', () => {
       writeFileSync(file, Buffer.concat([Buffer.from(text), Buffer.of(0xfc)]));
       const rejected = await shell('"$0" "$@" append <"$FILE"');
       assert.deepEqual([rejected.code, rejected.output], [65, '']);
-      assert.match(rejected.errors, /line 1202 is not valid UTF-8\n.*nothing was appended\n$/);
+      assert.match(rejected.errors, /line 1202 is not valid UTF-8; .*\n.*nothing was appended\n$/);
       assert.equal((await messages(master)).length, first);
 
       writeFileSync(file, `${text}ü`);
@@ -146,6 +146,20 @@ describe('the command', () => {
       assert.equal((await messages(master)).at(-1), '-');
     });
 
+    await suite.test(
+      'rejects an argument that is not UTF-8',
+      { skip: !existsSync('/proc') },
+      async () => {
+        for (const args of ['"$BAD"', '--tags "$BAD" a', '--tags "$BAD" </dev/null']) {
+          const { code, errors } = await shell(`BAD=$(printf '\\374'); "$0" "$@" append ${args}`);
+          assert.deepEqual(
+            [code, errors],
+            [65, 'replicated-log: an argument is not valid UTF-8\n'],
+          );
+        }
+      },
+    );
+
     await suite.test('reports each failure with its exit code and message', async () => {
       const failures: [line: string, code: number, message: string][] = [
         [
@@ -154,7 +168,7 @@ describe('the command', () => {
           '422 idempotency-key-reused: this key was used for another message, at seq 5',
         ],
         ['append --w most x', 64, "--w must be a positive integer, majority or all; got 'most'"],
-        ['append', 65, 'line 1 is not valid UTF-8'],
+        ['append', 65, 'line 1 is not valid UTF-8; save it as UTF-8'],
         [
           'handover --json',
           1,
@@ -180,7 +194,11 @@ describe('the command', () => {
           1,
           'the shell has removed the double quotes of this JSON: put single quotes around it',
         ],
-        ['apend x', 64, "unknown command 'apend'; did you mean append?"],
+        [
+          'apend x',
+          64,
+          "unknown command 'apend'; known commands: demo, append, read, tail, consume, consumers, trim, backup, restore, health, handover, members, verify, master, secondary, streams",
+        ],
       ];
       const checks = failures.map(async ([line, wanted, message]) => {
         const { code, errors } = await run(line.split(' '), Buffer.of(0xff, 0x0a)).ended;
@@ -195,20 +213,20 @@ describe('the command', () => {
       const first = (await messages(master)).length + 1;
       const text = `\u001b[31mred\n${'some text\n'.repeat(50_000)}`;
       await run(['append', '--w', '1'], text).succeeded();
-      const [head, tail, idle, watch, full, closed, terminal] = await Promise.all([
+      const [head, tail, watch, full, closed, terminal] = await Promise.all([
         shell('{ "$0" "$@" read; echo $? >&2; } | head -n 1'),
         shell('{ "$0" "$@" tail --from 1; echo $? >&2; } | head -n 1'),
-        // No further message arrives, so no failed write reveals that the pipe is closed.
-        shell('{ "$0" "$@" tail; echo $? >&2; } | head -n 1'),
-        shell('{ "$0" "$@" health --watch; echo $? >&2; } | head -c 4'),
+        // The loop ends when the pipe has no reader.
+        shell(
+          `{ trap '' PIPE; while echo; do :; done 2>&-; "$0" "$@" health --watch; echo $? >&2; } | true`,
+        ),
         shell('"$0" "$@" read >/dev/full'),
         shell('"$0" "$@" append <&-'),
         shell(`script -qec "$0 $* read --from ${first} --limit 1" /dev/null`),
       ]);
       assert.deepEqual([head.output, head.errors], ['Hello\n', '141\n']);
       assert.deepEqual([tail.output, tail.errors], ['Hello\n', '141\n']);
-      assert.deepEqual([idle.output, idle.errors], ['some text\n', '141\n']);
-      assert.deepEqual([watch.output, watch.errors], ['NODE', '141\n']);
+      assert.deepEqual(watch.errors, '141\n');
       assert.deepEqual([full.code, full.errors.includes('ENOSPC')], [74, true]);
       assert.deepEqual([closed.code, closed.output], [0, '0 messages\n']);
       assert.equal(
@@ -391,17 +409,15 @@ describe('the command', () => {
   });
 
   it('prints help and version', async (t) => {
-    const [help, none, master, byFile, version] = await Promise.all([
+    const [help, none, master, version] = await Promise.all([
       runCommand(t, [], ['--help']).succeeded(),
       runCommand(t, [], []).ended,
       runCommand(t, [], ['master', '--help']).succeeded(),
-      runCommand(t, [], ['src/master.ts', '--help']).succeeded(),
       runCommand(t, [], ['--version']).succeeded(),
     ]);
     assert.match(help, /^ {2}append +append messages/m);
     assert.deepEqual([none.code, none.output, none.errors.includes(help.trim())], [64, '', true]);
     assert.match(master, /^ {2}HOST +the address/m);
-    assert.equal(byFile, master, 'earlier versions of the image were started with the file name');
     assert.match(version, /^\d+\.\d+\.\d+\n$/);
   });
 });

@@ -75,11 +75,8 @@ describe('the surroundings of replicated-log consume', {
 
   for (const [name, script, line] of [
     ['after head has exited', 'cat; exec yes', '$WORKER | head -1'],
-    [
-      'if the reader was never visible and the command exits with 1',
-      "trap '' PIPE; yes",
-      '$WORKER 2>&1 | true',
-    ],
+    ['if the command exits with 1 at EPIPE', "trap '' PIPE; yes", '$WORKER | head -1'],
+    ['if stderr is that pipe too', "trap '' PIPE; yes", '$WORKER 2>&1 | true'],
     ['without bash', 'while :; do echo; done', 'PATH=$DIR $WORKER | true'],
   ] as const) {
     it(`releases its messages and exits with 141 ${name}`, async (t) => {
@@ -97,14 +94,10 @@ describe('the surroundings of replicated-log consume', {
     assert.equal(await counts(), '3,0,0');
   });
 
-  it("counts a SIGPIPE of the command's own as an attempt, and exits with 141 when idle", async (t) => {
-    const { client, shell } = await start(
-      t,
-      numbers(2),
-      '[ $(cat) = 1 ] && kill -PIPE $$; echo done',
-    );
-    const { code, output } = await shell('$WORKER | head -1').ended;
-    assert.deepEqual([code, output], [141, 'done\n']);
+  it("counts a SIGPIPE of the command's own as an attempt, and adds nothing to the pipe", async (t) => {
+    const script = '[ $(cat) = 1 ] && kill -PIPE $$; echo done; kill $PPID';
+    const { client, shell } = await start(t, numbers(2), script);
+    assert.equal(await shell('$WORKER | cat').succeeded(), 'done\n');
     assert.equal((await client.deadLetters('jobs'))[0]?.error, 'killed by SIGPIPE');
   });
 

@@ -1,12 +1,10 @@
 /** `replicated-log health` with slow nodes, short outages, and tokens that a node does not require. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { missingHistory, RELEASES_TO_RUN } from '../../harness/releases/history.ts';
 import { serve } from '../../harness/server/replication/serve.ts';
 import { CommandRun, runCommand } from '../../harness/support/command.ts';
 import type { HasUrl } from '../../harness/support/http/client.ts';
 import { startMaster, startSecondary } from '../../harness/support/nodes/local.ts';
-import { OldRelease } from '../../harness/support/nodes/old-release.ts';
 import { programOf } from '../../harness/support/runtime.ts';
 import { waitFor } from '../../harness/support/wait.ts';
 
@@ -144,17 +142,6 @@ describe('health with a token', () => {
     const master = await startMaster(t, []);
     assert.deepEqual(await readWarnings(t, [master], { API_TOKEN: '', CLUSTER_TOKEN: '' }), []);
   });
-
-  for (const release of RELEASES_TO_RUN) {
-    it(`warns about only the open node of ${release}`, { skip: missingHistory }, async (t) => {
-      const { starters } = await OldRelease.of(t, release);
-      const open = await starters.startMaster(t, []);
-      const closed = await starters.startMaster(t, [], { API_TOKEN, CLUSTER_TOKEN });
-      const warnings = await waitForWarnings(t, [open, closed], { API_TOKEN, CLUSTER_TOKEN });
-      assert.equal(warnings[0], `API_TOKEN is not required by ${open.url}`);
-      assert(!warnings.some((warning: string) => warning.endsWith(closed.url)), warnings.join());
-    });
-  }
 });
 
 describe('members', () => {

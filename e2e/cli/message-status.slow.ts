@@ -38,15 +38,13 @@ describe('consumers message', { concurrency: 2 }, () => {
     const { master, client } = await start(t);
     await client.append('not a job');
     await client.trim(2);
-    const older = await fakeNode(t, rejectWith(404, 'not-found'));
-    for (const [node, operands, cause] of [
-      [master, 'other 1', /no-such-consumer/],
-      [master, 'jobs 1', /trimmed/],
-      [master, 'jobs 7', /not-matched/],
-      [master, 'jobs 8', /no such message; the log's length is 7/],
-      [older, 'jobs 1', /old-member.*upgrade/],
+    for (const [operands, cause] of [
+      ['other 1', /no-such-consumer/],
+      ['jobs 1', /trimmed/],
+      ['jobs 7', /not-matched/],
+      ['jobs 8', /no such message; the log's length is 7/],
     ] as const) {
-      const { code, output, errors } = await run(t, node, operands).ended;
+      const { code, output, errors } = await run(t, master, operands).ended;
       assert.deepEqual({ code, output }, { code: 1, output: '' }, operands);
       assert.match(errors, cause);
     }

@@ -123,21 +123,19 @@ describe('the command', { concurrency: 2 }, () => {
     assert.deepEqual((await client.consumer('jobs')).tags, ['job']);
   });
 
-  it('sends only reads for the dry run of a filter, and exits with 1 at an older node', async (t) => {
+  it('sends only reads for the dry run of a filter', async (t) => {
     const methods = new Set<string | undefined>();
     const { master, run } = await start(t);
-    const older = createServer(async (req, res) => {
+    const proxy = createServer(async (req, res) => {
       methods.add(req.method);
-      const path = (req.url as string).replace('filter-preview', 'unknown');
-      const response = await fetch(master.url + path);
+      const response = await fetch(master.url + req.url);
       res.writeHead(response.status, [...response.headers].flat()).end(await response.text());
     }).listen(0, '127.0.0.1');
-    t.after(() => void older.close());
-    await once(older, 'listening');
-    const { port } = older.address() as AddressInfo;
-    const ended = await run(`consumers filter jobs --all --dry-run --nodes ${port}`).ended;
-    assert.match(ended.errors, /cannot preview a filter/);
-    assert.deepEqual([ended.code, [...methods]], [1, ['GET']]);
+    t.after(() => void proxy.close());
+    await once(proxy, 'listening');
+    const { port } = proxy.address() as AddressInfo;
+    await run(`consumers filter jobs --all --dry-run --nodes ${port}`).succeeded();
+    assert.deepEqual([...methods], ['GET']);
   });
 
   it('accepts the command of a consumer-differs error, as a shell reads it', {

@@ -167,7 +167,7 @@ describe('`health` with retention', () => {
   });
 
   for (const [name, responds, expected] of [
-    ['is older', true, /not checked: .* older version/],
+    ['has stepped down', true, /not checked: .* is not the master/],
     ['does not list them in time', false, /not checked: no response/],
   ] as const)
     it(`reports that consumers are not checked if the master ${name}`, async (t) => {

@@ -82,12 +82,10 @@ async function checkConsumers(call: Call, url: string): Promise<string[]> {
   try {
     const consumers = await createClient(call, { nodes: [url] }, () => {}).consumers({ signal });
     if (consumers.some(({ retentionUsed }) => retentionUsed === undefined))
-      return notChecked(`${url} runs an older version, or is not the master`);
+      return notChecked(`${url} is not the master`);
     return consumers.flatMap((consumer) => describeRetentionRisk(consumer) ?? []);
   } catch (error) {
     const status = error instanceof ProblemError ? error.status : null;
-    // A version without this route has no consumers.
-    if (status === 404) return [];
     if (status === 401 || status === 403) return notChecked("set API_TOKEN to the nodes' token");
     return notChecked(signal.aborted ? `no response from ${url}` : (error as Error).message);
   }

@@ -14,7 +14,6 @@ import { addressSpaceProblem } from '../server/runtime/process/address-space.ts'
 import type { NodeResponse } from './cluster-view.ts';
 import type { Call, Options } from './command.ts';
 import { CommandError, EXIT, note, UsageError } from './errors.ts';
-import { programName } from './program-name.ts';
 
 const DEFAULT_NODES = ['8080', '8081', '8082'];
 /** The timeout of a health request, in ms. */
@@ -150,5 +149,5 @@ export function isAllUnreachable({ nodes, error }: Pick<Retry, 'nodes' | 'error'
 export function suggestDemo(call: Call, failure: unknown): void {
   const { silent = [] } = failure as Partial<NoAnswerError>;
   if (call.isJson || silent.length < DEFAULT_NODES.length || configuredNodes(call) !== null) return;
-  note(`to start a cluster: ${programName()} demo`);
+  note('to start a cluster: replicated-log demo');
 }

@@ -1,8 +1,7 @@
 /** Command definitions. One option table per command drives both argument parsing and `--help`. */
-import { parseArgs } from 'node:util';
+import { type ParseArgsConfig, parseArgs } from 'node:util';
 import { isDate, parseTime, UNITS_MS } from '../protocol/encoding/parse-time.ts';
 import { formatColumns, wrapText } from '../server/runtime/config/help/columns.ts';
-import { didYouMean } from './did-you-mean.ts';
 import { parseDuration } from './duration.ts';
 import { UsageError } from './errors.ts';
 
@@ -25,8 +24,6 @@ export interface Command {
   /** The operands in the usage line, such as `[MESSAGE...]`; empty if the command takes none. */
   readonly operands: string;
   readonly options: Options;
-  /** Advice for options that the command lacks but users expect, by name. */
-  readonly hints?: Readonly<Record<string, string>>;
   /** The help text below the options. */
   readonly notes: string;
   /** Runs the command and resolves with the exit code. */
@@ -49,48 +46,26 @@ export function parseCall(command: Command, args: readonly string[]): Call {
     const option = { type, multiple: isRepeatable };
     return [name, short === undefined ? option : { ...option, short }] as const;
   });
+  const config = { args: [...args], options: Object.fromEntries(options), tokens: true } as const;
+  rejectUnknownOption(config);
   try {
-    const { values, positionals, tokens } = parseArgs({
-      args: [...args],
-      options: Object.fromEntries(options),
-      allowPositionals: command.operands !== '',
-      tokens: true,
-    });
+    const allowPositionals = command.operands !== '';
+    const { values, positionals, tokens } = parseArgs({ ...config, allowPositionals });
     const terminator = tokens.find(({ kind }) => kind === 'option-terminator');
     return new Call(values, positionals, terminator ? args.length - terminator.index - 1 : null);
   } catch (error) {
-    const { message } = error as Error;
-    throw new UsageError(
-      `${tidyMessage(message)}${hintFor(message, Object.fromEntries(all), command.hints)}`,
-    );
+    throw new UsageError((error as Error).message);
   }
 }
 
-/**
- * `parseArgs` explains every unknown option as an operand that begins with a dash, and leaves a
- * quote unclosed. That is a likely cause only for a single dash, as in `append -5`.
- */
-function tidyMessage(message: string): string {
-  const [, start, dashes] = /^(Unknown option '(-+).*?')\. To specify/s.exec(message) ?? [];
-  if (start === undefined) return message;
-  return dashes === '-' ? `${start}; put -- before an argument that begins with a dash` : start;
-}
-
-/**
- * A "did you mean" suffix for the unknown option in a `parseArgs` error message; empty if nothing
- * is similar.
- */
-function hintFor(message: string, options: Options, hints: Command['hints'] = {}): string {
-  const [, number, name] = /^Unknown option '-(?:(\d+)|-([^']+))'/.exec(message) ?? [];
-  const isCount = Object.values(options).some(({ short }) => short === 'n');
-  if (number !== undefined && isCount) return `; did you mean -n ${number}?`;
-  // A unit belongs in the value: `--delay-ms 500` is `--delay 500ms`.
-  const stem = name?.replace(/-?ms$/i, '') ?? '';
-  if (Object.hasOwn(hints, stem)) return `; ${hints[stem]}`;
-  if (stem !== name && options[stem]?.value === 'DURATION')
-    return `; did you mean --${stem} with a unit, such as 500ms?`;
-  const suggestion = didYouMean(name ?? '', Object.keys(options));
-  return suggestion === null ? '' : `; did you mean --${suggestion}?`;
+/** The error of `parseArgs` would not list the known options. */
+function rejectUnknownOption({ args, options = {} }: ParseArgsConfig): void {
+  const names = Object.keys(options);
+  for (const token of parseArgs({ args, options, strict: false, tokens: true }).tokens) {
+    if (token.kind !== 'option' || names.includes(token.name)) continue;
+    const known = names.map((name) => `--${name}`).join(', ');
+    throw new UsageError(`unknown option '${token.rawName}'; known options: ${known}`);
+  }
 }
 
 /** The parsed arguments of a command. The accessors throw a UsageError for an invalid value. */

@@ -19,10 +19,8 @@ import { streams } from './commands/streams.ts';
 import { tail } from './commands/tail.ts';
 import { trim } from './commands/trim.ts';
 import { verify } from './commands/verify.ts';
-import { didYouMean } from './did-you-mean.ts';
 import { EXIT, note, reportError, UsageError } from './errors.ts';
 import { Output } from './output.ts';
-import { programName } from './program-name.ts';
 
 export const COMMANDS: readonly Command[] = [
   demo,
@@ -57,11 +55,7 @@ async function dispatch([first, ...rest]: readonly string[]): Promise<number> {
   const isJson = args
     .slice(0, args.includes('--') ? args.indexOf('--') : undefined)
     .includes('--json');
-  // Earlier Docker images were started with `src/secondary.ts`, which users' deployment files may
-  // still pass.
-  const command = COMMANDS.find(
-    (candidate) => candidate.name === name || `src/${candidate.name}.ts` === name,
-  );
+  const command = COMMANDS.find((candidate) => candidate.name === name);
   let call: Call | undefined;
   try {
     if (name === undefined) throw new UsageError(`missing command\n\n${overview()}`);
@@ -73,18 +67,15 @@ async function dispatch([first, ...rest]: readonly string[]): Promise<number> {
   } catch (error) {
     const exitCode = reportError(error, isJson);
     if (command && error instanceof UsageError && !isJson)
-      note(`see ${programName()} ${name} --help`);
+      note(`see replicated-log ${name} --help`);
     if (call) suggestDemo(call, error);
     return exitCode;
   }
 }
 
 function unknownCommandMessage(name: string): string {
-  const suggestion = didYouMean(
-    name,
-    COMMANDS.map((candidate) => candidate.name),
-  );
-  return `unknown command '${name}'; ${suggestion === null ? 'see --help' : `did you mean ${suggestion}?`}`;
+  const names = COMMANDS.map((command) => command.name);
+  return `unknown command '${name}'; known commands: ${names.join(', ')}`;
 }
 
 async function print(text: string): Promise<number> {

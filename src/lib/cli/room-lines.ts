@@ -8,7 +8,7 @@ const ALMOST_FULL_SHARE = 0.8;
 
 export function formatRoom({ room, limits = {}, nodes }: ClusterView): string[] {
   const disks = nodes.flatMap(formatDisk);
-  // An older master reports no size, and possibly not its retention either.
+  // Without a master, the size and the retention are unknown.
   if (room === undefined) return disks;
   const { sizeBytes, sizeLimitBytes: limit } = room;
   const left =

@@ -7,7 +7,7 @@ import type { NodeResponse } from './cluster-view.ts';
 const PROBE_TIMEOUT_MS = 3000;
 
 /**
- * No route reports the tokens, but every version checks the token before the parameters.
+ * No route reports the tokens, but a node checks the token before the parameters.
  * So an invalid request gets 401 or 400, whatever the node's state, and reads nothing.
  */
 const PROBES = [
@@ -38,7 +38,7 @@ export async function listTokenWarnings(responses: readonly NodeResponse[]): Pro
   return (await Promise.all(checks)).flat();
 }
 
-/** False also if the response is inconclusive, such as the 404 of a version without the route. */
+/** False also if the response is inconclusive, such as the 404 of a proxy. */
 async function isOpen(url: string): Promise<boolean> {
   try {
     const signal = AbortSignal.timeout(PROBE_TIMEOUT_MS);

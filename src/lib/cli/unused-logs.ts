@@ -5,7 +5,6 @@ import { FIXED_MASTER } from '../launcher/topology.ts';
 import { EnvParser } from '../server/runtime/config/env-parser.ts';
 import { readDataDirectory } from '../server/runtime/config/paths.ts';
 import { hasSegment, listPaths } from '../server/storage/directory.ts';
-import { programName } from './program-name.ts';
 
 /** The `DATA_DIR` that the help and the manual suggest. */
 const USUAL_DATA_DIR = 'data';
@@ -33,9 +32,9 @@ export function listUnusedLogs(environment: NodeJS.ProcessEnv): string[] {
 
 function formatStart(path: string): string {
   const parent = quote(dirname(path));
-  if (basename(path) === FIXED_MASTER) return `DATA_DIR=${parent} ${programName()} demo`;
+  if (basename(path) === FIXED_MASTER) return `DATA_DIR=${parent} replicated-log demo`;
   if (basename(path) === FIRST_MEMBER) return `make up WHERE=local FAILOVER=1 DATA_DIR=${parent}`;
-  return `DATA_DIR=${quote(path)} ${programName()} master`;
+  return `DATA_DIR=${quote(path)} replicated-log master`;
 }
 
 function quote(path: string): string {

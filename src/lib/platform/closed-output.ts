@@ -19,7 +19,10 @@ export function isOutputClosed(hadSigpipe: boolean): boolean {
   });
 }
 
-/** Whether poll(2), which Node does not offer, reports that the pipe has no reader. Null without Linux and bash. */
+/**
+ * Whether poll(2), which Node does not offer, reports that the pipe has no reader. Null without Linux and bash.
+ * A write cannot replace it, because after each failed attempt a live reader would get an empty line.
+ */
 function pollPipe(fd: number): boolean | null {
   if (process.platform !== 'linux') return null;
   const { status } = spawnSync('bash', ['-c', 'read -t 0'], {

@@ -4,7 +4,6 @@ import { readdirSync, readFileSync } from 'node:fs';
 export interface ProcessStatus {
   readonly pid: number;
   readonly parent: number;
-  /** The process group, which all processes of a shell pipeline share. */
   readonly group: number;
   readonly session: number;
 }
@@ -23,7 +22,7 @@ export function readProcessStatus(pid: number): ProcessStatus | null {
 }
 
 /** Returns null if the process has exited or access is denied. */
-export function orNull<Value>(read: () => Value): Value | null {
+function orNull<Value>(read: () => Value): Value | null {
   try {
     return read();
   } catch {

@@ -57,31 +57,16 @@ describe('argument parsing', () => {
     }
   });
 
-  for (const [typed, suggestion] of [
-    ['--tmies', '--times'],
-    ['--time=3', '--times'],
-    ['--Loud', '--loud'],
-    ['-3', '-n 3'],
+  for (const [line, name] of [
+    ['--tmies 3', '--tmies'],
+    ['la --time=3', '--time'],
+    ['--Loud', '--Loud'],
+    ['--constructor', '--constructor'],
+    ['-3', '-3'],
   ] as const) {
-    it(`suggests ${suggestion} for ${typed}`, () => {
-      const message = new RegExp(`; did you mean ${suggestion}\\?$`);
-      assert.throws(() => parseCall(sing, [typed]), { name: 'Error', message });
-    });
-  }
-
-  for (const [line, message] of [
-    [
-      'consume --delay-ms',
-      "Unknown option '--delay-ms'; did you mean --delay with a unit, such as 500ms?",
-    ],
-    ['append --delay', /^Unknown option '--delay'; a delay belongs to the consumer/],
-    ['append --colour', "Unknown option '--colour'"],
-    ['append -5', "Unknown option '-5'; put -- before an argument that begins with a dash"],
-  ] as const) {
-    it(`explains the unknown option of ${line}`, () => {
-      const [name, ...args] = line.split(' ');
-      const command = COMMANDS.find((one) => one.name === name) as Command;
-      assert.throws(() => parseCall(command, args), { message });
+    it(`lists the known options for ${line}`, () => {
+      const message = `unknown option '${name}'; known options: --times, --rest, --key, --loud, --json, --help`;
+      assert.throws(() => parseCall(sing, line.split(' ')), { message, exitCode: 64 });
     });
   }
 

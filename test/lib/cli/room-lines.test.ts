@@ -4,7 +4,7 @@ import { it } from 'node:test';
 import { listRoomWarnings } from '../../../src/lib/cli/room-lines.ts';
 
 for (const [name, room, expected] of [
-  ['an older node', undefined, []],
+  ['a cluster that reports no room', undefined, []],
   ['a log without a limit', { sizeBytes: 1e12 }, []],
   ['a log at 79%', { sizeBytes: 79, sizeLimitBytes: 100 }, []],
   ['a log at 80%', { sizeBytes: 80, sizeLimitBytes: 100 }, ['the log is 80% full']],

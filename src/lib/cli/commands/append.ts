@@ -14,7 +14,6 @@ import { CommandError, EXIT, note, reportError, UsageError } from '../errors.ts'
 import { reportHeldLines } from '../held-lines.ts';
 import { isFile, partsOfInput } from '../input.ts';
 import { formatCount, Output, StatusLine } from '../output.ts';
-import { programName } from '../program-name.ts';
 import { parseTagFlags, parseUnlessFlags } from '../tags.ts';
 
 /** The maximum length of `--key`, which leaves room for the batch number suffix. */
@@ -61,7 +60,6 @@ export const append: Command = {
     },
     ...NODES,
   },
-  hints: { delay: 'a delay belongs to the consumer: see --delay and snooze in consume --help' },
   notes: `Without arguments, or with only -, each line of stdin is a message, including empty lines. Up to 1000 messages are appended atomically.
 After --, every argument is a message, even if it starts with a dash: append -- -5
 To append a JSON object, put it in single quotes: append '{"user":"anna"}'
@@ -140,10 +138,10 @@ interface Input {
 }
 
 function selectInput(call: Call, appender: Appender, signal: AbortSignal): Input {
+  requireUtf8Arguments();
   const { operands, isLiteral } = call;
   const isStdin = operands.length === 0 || (operands.join() === '-' && !isLiteral);
   if (!isStdin) {
-    requireUtf8(operands);
     if (/^\{\s*[\w$-]+\s*:[^"]*\}$/.test(operands.join(' '))) {
       note('the shell has removed the double quotes of this JSON: put single quotes around it');
     }
@@ -167,8 +165,8 @@ function selectInput(call: Call, appender: Appender, signal: AbortSignal): Input
  * Throws if an argument is not valid UTF-8, because the runtime has then replaced some of its bytes
  * with U+FFFD.
  */
-function requireUtf8(operands: readonly string[]): void {
-  if (!operands.some((text) => text.includes('\ufffd'))) return;
+function requireUtf8Arguments(): void {
+  if (!process.argv.slice(2).some((text) => text.includes('\ufffd'))) return;
   let line: Buffer;
   try {
     line = readFileSync('/proc/self/cmdline');
@@ -258,7 +256,7 @@ function describeOutcome(
     return `${facts}; to append the rest without duplicates, rerun with --key ${key}`;
   if (process.stdin.isTTY) return facts;
   const command = lastSeq === 0 ? 'tail' : `read --from ${lastSeq + 1}`;
-  const checkHint = unsure === 0 ? '' : ` (check with ${programName()} ${command})`;
+  const checkHint = unsure === 0 ? '' : ` (check with replicated-log ${command})`;
   return `${facts}${checkHint}; to resume after line ${stored}: tail -n +${stored + 1}`;
 }
 

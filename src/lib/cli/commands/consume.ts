@@ -1,7 +1,6 @@
 /** `replicated-log consume`: a worker that runs a program for each message of a consumer. */
 
 import type { ConsumeOptions, ReplicatedLogClient } from '../../../client.ts';
-import { watchPipeReader } from '../../platform/broken-pipe.ts';
 import { DELAY_MS_MAX, NACK_DELAY_MS_MAX, RATE_MAX } from '../../protocol/consumers/limits.ts';
 import type { SettingName } from '../../protocol/consumers/settings.ts';
 import { type CommandContext, PASSES_PREFERENCES } from '../../sdk/client/consume/handler-run.ts';
@@ -104,7 +103,6 @@ ${TOKEN_NOTE}`,
           note('waiting for the running commands; press Ctrl-C again to interrupt them');
       },
     });
-    watchPipeReader(() => runner.stopForBrokenPipe());
     process.stderr.on('error', (error: NodeJS.ErrnoException) => {
       if (error.code === 'EPIPE') runner.stopForBrokenPipe();
     });

@@ -5,7 +5,6 @@ import type { Call, Command } from '../command.ts';
 import { DemoNodes } from '../demo-nodes.ts';
 import { CommandError, EXIT, note, UsageError } from '../errors.ts';
 import { printResult } from '../output.ts';
-import { programName } from '../program-name.ts';
 
 const PORT = 8080;
 const NODES = 3;
@@ -47,7 +46,7 @@ async function requireFreePorts(first: number): Promise<void> {
       await once(server, 'listening');
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
-      const advice = `choose other ports: ${programName()} demo --port ${first + 1000}`;
+      const advice = `choose other ports: replicated-log demo --port ${first + 1000}`;
       throw new CommandError(`port ${port} cannot be used (${code}); ${advice}`, EXIT.unavailable);
     }
     server.close();
@@ -66,14 +65,13 @@ async function announce(
       ? 'The log is in memory; DATA_DIR serves a stored log, or stores a new one.'
       : `The log is stored in the subdirectories master, s1 and s2 of ${dataDir}.`;
   const [page] = urls as [string];
-  const name = programName();
   const ports = urls.map((url) => url.replace(/.*:/, ''));
   const nodes = ports[0] === String(PORT) ? '' : ` --nodes ${ports}`;
   const text = `A master and two secondaries are ready. Web UI: ${page}
 ${storage}
 In another terminal:
-  ${name} append Hello${nodes}
-  ${name} tail${nodes}
+  replicated-log append Hello${nodes}
+  replicated-log tail${nodes}
 Ctrl-C stops them.`;
   await printResult(call, { page, nodes: urls }, text);
 }

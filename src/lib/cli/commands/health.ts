@@ -1,7 +1,6 @@
 /** `replicated-log health`: prints the state of all nodes as a table. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { escapeControls, printableJson } from '../../server/runtime/logging/printable.ts';
-import { exitOnBrokenPipe } from '../broken-pipe.ts';
 import { NODES, suggestDemo, TOKEN_NOTE } from '../cluster.ts';
 import { type ClusterReport, fetchReport } from '../cluster-report.ts';
 import type { NodeRow } from '../cluster-view.ts';
@@ -27,7 +26,6 @@ Warnings name a log or disk that is four fifths full, each consumer whose oldest
 The exit code is 0 if the cluster accepts appends, otherwise 69. Before it reports an outage, the command retries for 5 s. A restart does not help a full log or disk, so use /livez as a liveness probe.`,
 
   async run(call) {
-    exitOnBrokenPipe();
     if (call.has('watch')) return watch(call);
     const { responses, report } = await fetchReport(call);
     await printResult(call, report, formatReport(report));

@@ -1,6 +1,5 @@
 /** `replicated-log read`: prints the log or a range of it, one message per line. */
 
-import { exitOnBrokenPipe } from '../broken-pipe.ts';
 import { createClient, NODES, TOKEN_NOTE } from '../cluster.ts';
 import type { Command } from '../command.ts';
 import { EXIT } from '../errors.ts';
@@ -32,7 +31,6 @@ export const read: Command = {
   notes: `Prints each message verbatim, followed by a newline. With --json: {"seq":1,"message":"Hello","time":"..."}, and "tags" if the message has any.\n${TOKEN_NOTE}`,
 
   async run(call) {
-    exitOnBrokenPipe();
     call.requireAtMostOne('from', 'last', 'since');
     const from = call.positiveInt('from');
     const last = call.nonNegativeInt('last');

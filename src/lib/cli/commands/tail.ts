@@ -1,7 +1,6 @@
 /** `replicated-log tail`: prints the last messages and follows the log, across node failures. */
 import type { LogReset } from '../../../client.ts';
 import { printableJson } from '../../server/runtime/logging/printable.ts';
-import { exitOnBrokenPipe } from '../broken-pipe.ts';
 import { createClient, NODES, TOKEN_NOTE } from '../cluster.ts';
 import type { Command } from '../command.ts';
 import { EXIT, note } from '../errors.ts';
@@ -42,7 +41,6 @@ With --json, the warning is a line {"reset":{"from":3,"reason":"cut","logId":"..
 ${TOKEN_NOTE}`,
 
   async run(call) {
-    exitOnBrokenPipe();
     const readConcern = call.oneOf('read-concern', ['local', 'majority']);
     call.requireAtMostOne('from', 'last', 'since');
     const tags = parseFilterFlag(call, 'tags');

@@ -73,7 +73,7 @@ async function previewTrim(client: ReplicatedLogClient, before: number, notice: 
   const log = await client.read({ last: 0 });
   const start = Math.max(log.start, Math.min(before, log.length + 1));
   const consumers = [];
-  for (const { name, holdRetention } of await listConsumers(client)) {
+  for (const { name, holdRetention } of await client.consumers()) {
     const unfinished = await countUnfinished(client, name, before);
     if (holdRetention && unfinished)
       notice.add(
@@ -87,14 +87,6 @@ async function previewTrim(client: ReplicatedLogClient, before: number, notice: 
     });
   }
   return { start, deleted: start - log.start, kept: log.length + 1 - start, consumers };
-}
-
-function listConsumers(client: ReplicatedLogClient) {
-  return client.consumers().catch((error) => {
-    // The oldest versions have no consumers.
-    if (error instanceof ProblemError && error.problem === 'not-found') return [];
-    throw error;
-  });
 }
 
 /** A reset to the new start would drop the same messages. Null if the nodes cannot count them. */

@@ -13,7 +13,7 @@ const FORM = 'application/x-www-form-urlencoded';
 async function start(t: TestContext) {
   const master = await startRecovered(t, [], { FAULT_INJECTION: 'true' });
   const send = (type: string, body: string | Uint8Array, route = 'POST /messages') => {
-    const [method, path] = route.split(' ');
+    const [method, path] = route.split(' ') as [string, string];
     return request(master.url + path, { method, headers: { 'content-type': type }, body });
   };
   return { master, send };
