@@ -68,43 +68,40 @@ describe('the cluster status in the web UI', { skip, concurrency: 2 }, () => {
     },
   );
 
-  browserTest(
-    'enables reordering, and reverts the checkbox if an older node rejects it',
-    async (t) => {
-      const { master } = await startCluster(t, WITH_FAULTS);
-      const page = await open(t, master, { tolerated: /400/ });
-      const untilSet = (id: string, expected: object) =>
-        waitFor('the faults to be set', async () => {
-          const { body } = await request(`${master.url}/secondaries/${id}/faults`);
-          return isDeepStrictEqual(body, { errorRate: 0, errorAfterApplyRate: 0, ...expected });
-        });
-      const order = page.getByLabel('Deliver messages out of order');
-      await page.openNode('s1');
-      await order.check();
-      await page.getByText('the second is buffered until the first arrives').waitFor();
-      await untilSet('s1', { delayMs: 5000, reorder: true });
-      assert.equal(await order.isChecked(), true);
-      await page.button('Clear faults on s1').click();
-      await untilSet('s1', { delayMs: 0 });
-
-      await page.route('**/s2/faults', (route) => {
-        if (route.request().postDataJSON()?.reorder === undefined) return route.fallback();
-        return route.fulfill({
-          status: 400,
-          headers: { [MOCKED]: 'true' },
-          json: { title: 'Too new' },
-        });
+  browserTest('enables reordering, and reverts the checkbox if the node rejects it', async (t) => {
+    const { master } = await startCluster(t, WITH_FAULTS);
+    const page = await open(t, master, { tolerated: /400/ });
+    const untilSet = (id: string, expected: object) =>
+      waitFor('the faults to be set', async () => {
+        const { body } = await request(`${master.url}/secondaries/${id}/faults`);
+        return isDeepStrictEqual(body, { errorRate: 0, errorAfterApplyRate: 0, ...expected });
       });
-      await put(`${master.url}/secondaries/s2/faults`, { delayMs: 1000 });
-      await page.openNode('s2');
-      // `check()` would fail if the rejection reverted the checkbox before it verified the state.
-      await order.click();
-      await page.getByText('Not applied: Too new').waitFor();
-      await waitFor('the checkbox to revert', async () => !(await order.isChecked()));
-      await page.button('Clear faults on s2').click();
-      await untilSet('s2', { delayMs: 0 });
-    },
-  );
+    const order = page.getByLabel('Deliver messages out of order');
+    await page.openNode('s1');
+    await order.check();
+    await page.getByText('the second is buffered until the first arrives').waitFor();
+    await untilSet('s1', { delayMs: 5000, reorder: true });
+    assert.equal(await order.isChecked(), true);
+    await page.button('Clear faults on s1').click();
+    await untilSet('s1', { delayMs: 0 });
+
+    await page.route('**/s2/faults', (route) => {
+      if (route.request().postDataJSON()?.reorder !== true) return route.fallback();
+      return route.fulfill({
+        status: 400,
+        headers: { [MOCKED]: 'true' },
+        json: { title: 'Rejected' },
+      });
+    });
+    await put(`${master.url}/secondaries/s2/faults`, { delayMs: 1000 });
+    await page.openNode('s2');
+    // `check()` would fail if the rejection reverted the checkbox before it verified the state.
+    await order.click();
+    await page.getByText('Not applied: Rejected').waitFor();
+    await waitFor('the checkbox to revert', async () => !(await order.isChecked()));
+    await page.button('Clear faults on s2').click();
+    await untilSet('s2', { delayMs: 0 });
+  });
 
   browserTest(
     'shows read-only with its cause, and clears it when the quorum returns',

@@ -203,39 +203,32 @@ describe("a consumer's view", { skip, concurrency: 2 }, () => {
     },
   );
 
-  browserTest('shows the badges of an older node in the list, and no pause', async (t) => {
+  browserTest('shows the badges in the list without the figures of a master', async (t) => {
     const { page, status } = await openMailer(t, 1);
-    const { readyLagMs, lastPullAgoMs, retrying, rateLimited, ...older } = await status();
-    const idle = {
-      ...older,
-      inFlight: 0,
-      lagMs: 0,
-      oldestUnfinishedMs: undefined,
-      retentionUsed: undefined,
-    };
+    const { readyLagMs, lastPullAgoMs, retrying, rateLimited, retentionUsed, ...copy } =
+      await status();
+    const idle = { ...copy, inFlight: 0, lagMs: 0, oldestUnfinishedMs: 0 };
     const late = { backlog: 9, lagMs: 47 * 60_000 };
     const facts = {
       'stopped, bad; 10,000 dead letters, bad': {
         dead: 10_000,
         stopped: 'the consumer has 10000 dead letters',
       },
-      '1 dead letter, bad': { dead: 1, lagMs: late.lagMs },
+      '1 dead letter, bad': { dead: 1, lagMs: late.lagMs, oldestUnfinishedMs: late.lagMs },
       '2 dead letters, bad; paused, warn': { dead: 2, paused: true },
       'behind, warn': { ...late, inFlight: 1 },
       'processing, busy': { inFlight: 1, lagMs: 20 },
       'waiting, busy': { backlog: 9, delayed: 9 },
-      'idle, good': { name: 'mailer', paused: undefined, delayed: undefined, acked: undefined },
+      'idle, good': { name: 'mailer' },
     };
     const consumers = Object.values(facts).map((fact, i) => ({ ...idle, name: `c${i}`, ...fact }));
     const headers = { [MOCKED]: 'true' };
     await page.route('**/consumers', (route) => route.fulfill({ headers, json: { consumers } }));
     await page.until('[data-consumer="c0"]', /Stopped at 10,000 dead letters.*or discarded/);
-    await page.until('[data-consumer="c1"]', 'Lag47 min');
-    await page.until('#consumer-figures', 'Oldest unfinished–');
+    await page.until('[data-consumer="c1"]', 'Oldest47 min');
+    await page.until('#consumer-figures', 'Ready lag–');
     const badges = `[...document.querySelectorAll('#consumer-list .consumer-badges')].map(({ children }) =>
       [...children].map(({ textContent, dataset }) => textContent + ', ' + dataset.tone).join('; '))`;
     assert.deepEqual(await page.evaluate(badges), Object.keys(facts));
-    await page.until('#consumer-obstacle', 'older version without pause and reset');
-    assert.equal(await page.isDisabled('#consumer-pause'), true);
   });
 });

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { assertStatus, mustAppend, post, put } from '../../harness/support/http/client.ts';
 import { startCluster } from '../../harness/support/nodes/local.ts';
-import { waitFor } from '../../harness/support/wait.ts';
 import { browserTest, MOCKED, open, skip } from '../../harness/ui/browser/browser.ts';
 import { assertAccessible } from './axe.ts';
 
@@ -47,14 +46,6 @@ describe('consumers in the web UI', { skip }, () => {
 
     const headers = { [MOCKED]: 'true' };
     await page.route('**/consumers', (route) => route.fulfill({ status: 404, headers, json: {} }));
-    await page.until('#consumers', 'older version without consumers. These figures may be stale.');
-    const polls = () => page.requests.filter((line) => line === 'GET /consumers').length;
-    const before = polls();
-    // Expanding the list polls at once, unless the node is known to be old.
-    await page.click('#panel-close');
-    await page.dblclick('#consumers-toggle');
-    await mustAppend(master, { message: 'later' });
-    await waitFor('the new message', () => page.row('later').isVisible());
-    assert.equal(polls(), before);
+    await page.until('#consumers', /Cannot list the consumers: .* These figures may be stale\./);
   });
 });

@@ -124,18 +124,12 @@ describe("a message's panel", { skip, concurrency: 2 }, () => {
     await page.until(SECTION, /^ConsumersMessage states need the master\.$/);
   });
 
-  browserTest('sends one request to an older node, or with a rejected token', async (t) => {
-    const { page, openMessage, listRequests } = await openLog(t, /40[349]/);
-    for (const [status, problem, note] of [
-      [404, 'not-found', /older version without message states\.$/],
-      [403, 'forbidden', /may not read message states\.$/],
-      [409, 'old-member', /older version without message states\.$/],
-    ] as const) {
-      await page.route(STATUS_URL, rejectWith(status, problem));
-      await openMessage('first');
-      await page.until(SECTION, note);
-    }
-    assert.equal(listRequests().length, 3);
+  browserTest('sends one request with a rejected token', async (t) => {
+    const { page, openMessage, listRequests } = await openLog(t, /403/);
+    await page.route(STATUS_URL, rejectWith(403, 'forbidden'));
+    await openMessage('first');
+    await page.until(SECTION, /may not read message states\.$/);
+    assert.equal(listRequests().length, 1);
   });
 
   browserTest('sends at most 10 requests per second for 256 consumers', async (t) => {

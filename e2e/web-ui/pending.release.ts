@@ -1,12 +1,8 @@
 /** Repairing a consumer in the web UI: the alert, its pending messages, and replays. */
 import assert from 'node:assert/strict';
 import { describe, type TestContext } from 'node:test';
-import { missingHistory } from '../../harness/releases/history.ts';
 import { assertStatus, mustAppend, post, put, request } from '../../harness/support/http/client.ts';
 import { startCluster } from '../../harness/support/nodes/local.ts';
-import { PROCESSES } from '../../harness/support/nodes/node-process.ts';
-import { OldRelease } from '../../harness/support/nodes/old-release.ts';
-import { type Member, processes } from '../../harness/support/nodes/processes.ts';
 import { range } from '../../harness/support/range.ts';
 import { browserTest, MOCKED, open, skip } from '../../harness/ui/browser/browser.ts';
 import {
@@ -16,7 +12,6 @@ import {
 } from '../../src/lib/protocol/consumers/limits.ts';
 import { explainStop } from '../../src/lib/server/consumers/status/warnings.ts';
 import { assertAccessible } from './axe.ts';
-import { startByPath } from './proxy.ts';
 
 const HOUR_MS = 3_600_000;
 const KEYS = ['to:a', 'to:b+&', 'to:c', 'to:d'];
@@ -149,34 +144,5 @@ describe('a consumer with pending messages', { skip, concurrency: 2 }, () => {
     await page.click(CONFIRM);
     await page.until(ROW, 'blocked Message 5,');
     assert.match(await listStates(), /^1 ready, 6 retrying, 7 snoozed/);
-  });
-});
-
-describe('a master of a release without replays', { skip: skip || missingHistory }, () => {
-  browserTest('lists and retries dead letters, directly or through a newer member', async (t) => {
-    const runtime = await OldRelease.of(t, '0.4.0');
-    const members = await processes.startMembers(t, 3, {}, { runtime });
-    const [upgraded] = members.others(await members.master()) as [Member];
-    upgraded.runtime = PROCESSES;
-    await upgraded.restart();
-    await createSender(await members.waitUntilHealthy());
-    const tolerated = /409|ERR_|CORS|Content Security Policy/;
-
-    const proxy = await startByPath(t, { upgraded });
-    const forwarded = await open(
-      t,
-      { url: `${proxy.url}/upgraded/#consumer=sender` },
-      { tolerated },
-    );
-    await forwarded.until(ROW, 'HTTP 410');
-    await forwarded.until('#consumer-obstacle', 'older version without replays');
-    await forwarded.locator('#pending-search').waitFor({ state: 'hidden' });
-
-    const page = await open(t, { url: `${upgraded.url}/#consumer=sender` }, { tolerated });
-    await page.until('#consumer-obstacle', 'older version without replays');
-    await page.locator('#pending-search').waitFor({ state: 'hidden' });
-    assert.equal(await page.isDisabled('#consumer-replay'), true);
-    await page.button('Retry message 5').click();
-    await page.until('#consumer-dead', 'Retried 1 message.');
   });
 });

@@ -5,7 +5,7 @@ import { openPage } from '../../../harness/ui/page.ts';
 import type { ConsumerSample } from '../../../src/lib/ui/data/consumer-monitor.js';
 import type { ConsumerStatus } from '../../../src/lib/ui/data/responses.d.ts';
 
-type Poll = [second: number, acked: number | undefined];
+type Poll = [second: number, acked: number];
 
 async function record(polls: Poll[]): Promise<ConsumerSample[]> {
   const { addSample } = await openPage({})('data/consumer-monitor.js');
@@ -21,7 +21,6 @@ describe('the throughput of a consumer', () => {
     ['is the average of the last five seconds', [[0, 0], [1, 100], [5, 100], [6, 150]], 10],
     ['is unknown after a gap in the polls', [[0, 0], [60, 600]], undefined],
     ['is unknown when the count has fallen', [[0, 50], [1, 40]], undefined],
-    ['is unknown on an older node', [[0, undefined], [1, undefined]], undefined],
   ];
   for (const [what, polls, expected] of table)
     it(what, async () => assert.equal((await record(polls)).at(-1)?.ackedPerSecond, expected));

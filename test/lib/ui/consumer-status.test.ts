@@ -73,7 +73,6 @@ describe('the warning about retention', () => {
 describe('the description of rate limits', () => {
   // biome-ignore format: one case per line
   const table: [what: string, figures: Figures, expected: string][] = [
-    ['is empty on an older node', {}, ''],
     ['omits a limit of 0', { maxPerMinute: 0, maxPerKeyPerMinute: 6 }, 'At most 6/min per key'],
     ['has both limits', { maxPerMinute: 1200, maxPerKeyPerMinute: 6 }, 'At most 1,200/min, and 6/min per key'],
   ];

@@ -27,7 +27,7 @@ describe('the storage rows', () => {
     ['show a log beyond its limit', fullLog('hold'), { logBytes: 1_254_000, limitBytes: 2 ** 20 }, ['Log | 1.2 MiB of 1 MiB | full | bad', keepsAll]],
     ['mark a disk at four fifths', {}, { diskFreeBytes: 2 * GIB, diskBytes: 10 * GIB }, ['Disk | 8 GiB of 10 GiB | 80% full · 2 GiB left | warn']],
     ['show a disk without a free byte', { diskFull: true }, { diskFreeBytes: 0, diskBytes: GIB }, ['Disk | 1 GiB of 1 GiB | full | bad']],
-    ['show only the retention of an older master', { limits: { retainMs: 60 * 3_600_000, retainBytes: GIB, retainMessages: 5000 } }, {}, ['Retention | 60 h or 1 GiB or 5,000 messages | whichever is reached first']],
+    ['show only the retention before the first poll', { limits: { retainMs: 60 * 3_600_000, retainBytes: GIB, retainMessages: 5000 } }, {}, ['Retention | 60 h or 1 GiB or 5,000 messages | whichever is reached first']],
     ['are empty if the master reports nothing', {}, {}, []],
     ['claim no limit or retention on a secondary', SECONDARY, { logBytes: 12 }, ['Log | 12 B']],
   ];

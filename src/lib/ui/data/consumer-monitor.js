@@ -17,7 +17,7 @@ const ALERT_POLL_MS = 3500;
 
 /**
  * @typedef
- *   {{atMs: number, backlog: number, delayed: number | undefined, acked: number | undefined, ackedPerSecond: number | undefined}}
+ *   {{atMs: number, backlog: number, delayed: number, acked: number, ackedPerSecond: number | undefined}}
  *   ConsumerSample
  */
 
@@ -47,7 +47,7 @@ export function addSample(history, { backlog, delayed, acked }, atMs) {
   const base = history.find((sample) => atMs - sample.atMs <= THROUGHPUT_SPAN_MS);
   // The count can fall after a crash, or when the consumer is created again.
   const ackedPerSecond =
-    acked !== undefined && base?.acked !== undefined && acked >= base.acked
+    base !== undefined && acked >= base.acked
       ? (1000 * (acked - base.acked)) / (atMs - base.atMs)
       : undefined;
   history.push({ atMs, backlog, delayed, acked, ackedPerSecond });

@@ -68,18 +68,17 @@ export interface ConsumerStatus {
   maxAttempts: number;
   maxInFlight: number;
   holdRetention: boolean;
-  /** Older nodes send neither this field nor the following ones. */
-  paused?: boolean;
-  delayMs?: number;
-  retryMs?: number;
+  paused: boolean;
+  delayMs: number;
+  retryMs: number;
   /** The part of the backlog that is not due yet. */
-  delayed?: number;
-  acked?: number;
+  delayed: number;
+  acked: number;
   /** 0 is no limit. */
-  maxPerMinute?: number;
-  maxPerKeyPerMinute?: number;
+  maxPerMinute: number;
+  maxPerKeyPerMinute: number;
   /** The time since the append of the oldest unfinished message; 0 if there is none. */
-  oldestUnfinishedMs?: number;
+  oldestUnfinishedMs: number;
   /** Only a master sends this field and the following ones. */
   readyLagMs?: number;
   lastPullAgoMs?: number;

@@ -9,7 +9,7 @@ import { endpointUrl } from './endpoint.js';
 const STORAGE_TIMEOUT_MS = 5000;
 
 /**
- * A figure is undefined if the node has no limit or no disk, or runs an older version.
+ * A figure is undefined if the node has no limit or no disk.
  * @typedef {Partial<Record<'logBytes' | 'limitBytes' | 'diskFreeBytes' | 'diskBytes', number | undefined>>} StorageFigures
  */
 

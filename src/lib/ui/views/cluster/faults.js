@@ -74,10 +74,7 @@ class FaultPanel {
   root = element('fieldset', 'fault');
   #id;
   #note = element('p', { class: 'note', role: 'status' });
-  /**
-   * The displayed faults. Older nodes reject `reorder`, so it is sent only when it changes.
-   * @type {Faults}
-   */
+  /** The displayed faults. @type {Faults} */
   #faults = NO_FAULTS;
   /** One function per control, which syncs it with `#faults`. @type {(() => void)[]} */
   #controls = [];
@@ -97,8 +94,7 @@ class FaultPanel {
   /** @param {string} id */
   constructor(id) {
     this.#id = id;
-    const none = () =>
-      this.#change({ ...NO_FAULTS, ...(this.#faults.reorder && { reorder: false }) });
+    const none = () => this.#change({ ...NO_FAULTS, reorder: false });
     const reset = smallButton('Clear faults', none, `Clear faults on ${id}`);
     const head = element('div', 'fault-head', element('h3', '', 'Inject faults'), reset);
     const sliders = FAULT_SLIDERS.map((slider) => this.#slider(slider));

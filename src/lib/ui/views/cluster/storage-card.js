@@ -28,7 +28,7 @@ function createStorageRow({ label, value, note, share, kind }) {
 function showStorage() {
   if (health === null) return;
   const figures = storageFigures();
-  // An older node reports neither figure.
+  // Both figures are unknown until the first poll.
   const isInMemory = figures.logBytes !== undefined && figures.diskBytes === undefined;
   setText(byId('memory-only'), isInMemory ? `${health.nodeId}: log in memory only` : '');
   const rows = listStorageRows(health, figures);

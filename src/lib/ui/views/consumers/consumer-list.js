@@ -39,7 +39,6 @@ class ConsumerItem {
   #warning = element('p', { class: 'note', 'data-kind': 'bad' });
   #backlog = element('dd', '');
   #inFlight = element('dd', '');
-  #ageLabel = element('span', '');
   #age = element('dd', '');
   #dead = element('button', { class: 'link', type: 'button' });
 
@@ -53,7 +52,7 @@ class ConsumerItem {
     const figures = [
       ['Backlog', this.#backlog],
       ['In flight', this.#inFlight],
-      [this.#ageLabel, this.#age],
+      ['Oldest', this.#age],
       ['Dead', element('dd', '', this.#dead)],
     ].map(([label, value]) => element('div', '', element('dt', 'muted', label), value));
     const parts = [
@@ -69,16 +68,14 @@ class ConsumerItem {
 
   /** @param {ConsumerStatus} consumer */
   update(consumer) {
-    const { name, backlog, inFlight, lagMs, oldestUnfinishedMs, dead, delayed = 0 } = consumer;
+    const { name, backlog, inFlight, oldestUnfinishedMs, dead, delayed } = consumer;
     this.#link.ariaCurrent = name === parseConsumerName(location.hash.slice(1)) ? 'page' : null;
     this.#badges.replaceChildren(...createBadges(consumer));
     setText(this.#selection, describeSelection(consumer));
     setText(this.#rates, describeRates(consumer));
     setText(this.#backlog, formatCount(backlog));
     setText(this.#inFlight, number(inFlight));
-    // The lag omits snoozed and blocked messages, but an older node reports nothing else.
-    setText(this.#ageLabel, oldestUnfinishedMs === undefined ? 'Lag' : 'Oldest');
-    setText(this.#age, formatLag(oldestUnfinishedMs ?? lagMs));
+    setText(this.#age, formatLag(oldestUnfinishedMs));
     setText(this.#dead, number(dead));
     setData(this.#dead, 'kind', dead > 0 ? 'bad' : '');
     this.#dead.setAttribute('aria-label', `${counted(dead, 'dead letter')} of ${name}`);

@@ -1,7 +1,6 @@
 /** The controls that select pending messages: a state, and a key or tags. */
 
 /** @import { PendingQuery, PendingState } from '../../data/responses.d.ts' */
-import { ALL_DEAD } from '../../data/consumers.js';
 import { parseFilter } from '../../data/tag-filter.js';
 import { element } from '../dom.js';
 
@@ -81,11 +80,6 @@ export class PendingSearch {
   search(text) {
     this.#field.value = text;
     this.#select({ state: '', ...parsePendingSearch(text, this.#orderBy) });
-  }
-
-  showAllDead() {
-    this.#field.value = '';
-    this.#select(ALL_DEAD);
   }
 
   /** @param {PendingQuery} query */
