@@ -501,54 +501,6 @@ tests:
               description: "A message of mailer has been waiting for 11m 0s."
               runbook: docs/operate/runbooks.md#consumer-lagging
       - { alertname: ReplicatedLogConsumerLagging, eval_time: 15m, exp_alerts: [] }
-  - name: the lag alert follows a failover from an older master to a newer one, and back
-    interval: 1m
-    input_series:
-      - { series: 'replicated_log_consumer_lag_seconds{instance="a:8080",consumer="slow"}', values: "600x9 stale _x9 600x9" }
-      - { series: 'replicated_log_consumer_backlog_messages{instance="a:8080",consumer="slow"}', values: "50x9 stale _x9 50x9" }
-      - { series: 'replicated_log_consumer_in_flight_messages{instance="a:8080",consumer="slow"}', values: "4x9 stale _x9 4x9" }
-      - { series: 'replicated_log_consumer_ready_lag_seconds{instance="b:8080",consumer="slow"}', values: "_x10 540x9 stale" }
-      - { series: 'replicated_log_consumer_lag_seconds{instance="b:8080",consumer="slow"}', values: "_x10 600x9 stale" }
-      - { series: 'replicated_log_consumer_backlog_messages{instance="b:8080",consumer="slow"}', values: "_x10 50x9 stale" }
-      - { series: 'replicated_log_consumer_in_flight_messages{instance="b:8080",consumer="slow"}', values: "_x10 4x9 stale" }
-      # Only the newer master can distinguish a failing customer.
-      - { series: 'replicated_log_consumer_lag_seconds{instance="a:8080",consumer="hooks"}', values: "600x9 stale _x9 600x9" }
-      - { series: 'replicated_log_consumer_backlog_messages{instance="a:8080",consumer="hooks"}', values: "50x9 stale _x9 50x9" }
-      - { series: 'replicated_log_consumer_in_flight_messages{instance="a:8080",consumer="hooks"}', values: "1x9 stale _x9 1x9" }
-      - { series: 'replicated_log_consumer_ready_lag_seconds{instance="b:8080",consumer="hooks"}', values: "_x10 0x9 stale" }
-      - { series: 'replicated_log_consumer_lag_seconds{instance="b:8080",consumer="hooks"}', values: "_x10 600x9 stale" }
-      - { series: 'replicated_log_consumer_backlog_messages{instance="b:8080",consumer="hooks"}', values: "_x10 50x9 stale" }
-      - { series: 'replicated_log_consumer_in_flight_messages{instance="b:8080",consumer="hooks"}', values: "_x10 1x9 stale" }
-    alert_rule_test:
-      - alertname: ReplicatedLogConsumerLagging
-        eval_time: 9m
-        exp_alerts:
-          - exp_labels: {"severity": "warning", "consumer": "slow"}
-            exp_annotations:
-              summary: "Consumer slow is lagging"
-              description: "A message of slow has been waiting for 10m 0s."
-              runbook: docs/operate/runbooks.md#consumer-lagging
-          - exp_labels: {"severity": "warning", "consumer": "hooks"}
-            exp_annotations:
-              summary: "Consumer hooks is lagging"
-              description: "A message of hooks has been waiting for 10m 0s."
-              runbook: docs/operate/runbooks.md#consumer-lagging
-      - alertname: ReplicatedLogConsumerLagging
-        eval_time: 11m
-        exp_alerts:
-          - exp_labels: {"severity": "warning", "consumer": "slow"}
-            exp_annotations:
-              summary: "Consumer slow is lagging"
-              description: "A message of slow has been waiting for 9m 0s."
-              runbook: docs/operate/runbooks.md#consumer-lagging
-      - alertname: ReplicatedLogConsumerLagging
-        eval_time: 21m
-        exp_alerts:
-          - exp_labels: {"severity": "warning", "consumer": "slow"}
-            exp_annotations:
-              summary: "Consumer slow is lagging"
-              description: "A message of slow has been waiting for 10m 0s."
-              runbook: docs/operate/runbooks.md#consumer-lagging
   - name: a stopped consumer is lagging, although none of its messages is ready
     interval: 1m
     input_series:
@@ -571,18 +523,14 @@ tests:
               summary: "Consumer mailer is lagging"
               description: "A message of mailer has been waiting for 10m 0s."
               runbook: docs/operate/runbooks.md#consumer-lagging
-  # The next three tests have older masters, which export no ready lag.
   - name: the lag alert stays active across a failover
     interval: 10s
     input_series:
       # The master changes from a to b after three minutes.
-      - { series: 'replicated_log_consumer_lag_seconds{instance="a:8080",consumer="mailer"}', values: "600x17 stale" }
-      - { series: 'replicated_log_consumer_backlog_messages{instance="a:8080",consumer="mailer"}', values: "5x17 stale" }
-      - { series: 'replicated_log_consumer_in_flight_messages{instance="a:8080",consumer="mailer"}', values: "0x17 stale" }
-      - { series: 'replicated_log_consumer_lag_seconds{instance="b:8080",consumer="mailer"}', values: "_x18 600x29 2x30" }
-      - { series: 'replicated_log_consumer_backlog_messages{instance="b:8080",consumer="mailer"}', values: "_x18 0x60" }
-      - { series: 'replicated_log_consumer_in_flight_messages{instance="b:8080",consumer="mailer"}', values: "_x18 1x60" }
-      # Only a dead letter is unfinished.
+      - { series: 'replicated_log_consumer_ready_lag_seconds{instance="a:8080",consumer="mailer"}', values: "600x17 stale" }
+      - { series: 'replicated_log_consumer_ready_lag_seconds{instance="b:8080",consumer="mailer"}', values: "_x18 600x29 2x30" }
+      # Only dead letters are unfinished.
+      - { series: 'replicated_log_consumer_stopped{instance="b:8080",consumer="idle"}', values: "1x80" }
       - { series: 'replicated_log_consumer_lag_seconds{instance="b:8080",consumer="idle"}', values: "900x80" }
       - { series: 'replicated_log_consumer_backlog_messages{instance="b:8080",consumer="idle"}', values: "0x80" }
       - { series: 'replicated_log_consumer_in_flight_messages{instance="b:8080",consumer="idle"}', values: "0x80" }
@@ -597,7 +545,7 @@ tests:
               description: "A message of mailer has been waiting for 10m 0s."
               runbook: docs/operate/runbooks.md#consumer-lagging
       - { alertname: ReplicatedLogConsumerLagging, eval_time: 10m, exp_alerts: [] }
-  - name: messages that are not due raise no alert, and hide no lag
+  - name: in a stopped consumer, messages that are not due raise no alert, and hide no lag
     interval: 1m
     input_series:
       # A million messages wait for `delayMs`. Both counts stop at 100,000.
@@ -607,6 +555,7 @@ tests:
       - { series: 'replicated_log_consumer_delayed_messages{instance="a:8080",consumer="waiting"}', values: "100000x30" }
       - { series: 'replicated_log_consumer_dead_letters{instance="a:8080",consumer="waiting"}', values: "0x30" }
       - { series: 'replicated_log_consumer_paused{instance="a:8080",consumer="waiting"}', values: "0x30" }
+      - { series: 'replicated_log_consumer_stopped{instance="a:8080",consumer="waiting"}', values: "1x30" }
       # The lag is that of a dead letter.
       - { series: 'replicated_log_consumer_lag_seconds{instance="a:8080",consumer="dead"}', values: "600x30" }
       - { series: 'replicated_log_consumer_backlog_messages{instance="a:8080",consumer="dead"}', values: "100000x30" }
@@ -614,6 +563,7 @@ tests:
       - { series: 'replicated_log_consumer_delayed_messages{instance="a:8080",consumer="dead"}', values: "100000x30" }
       - { series: 'replicated_log_consumer_dead_letters{instance="a:8080",consumer="dead"}', values: "1x30" }
       - { series: 'replicated_log_consumer_paused{instance="a:8080",consumer="dead"}', values: "0x30" }
+      - { series: 'replicated_log_consumer_stopped{instance="a:8080",consumer="dead"}', values: "1x30" }
       # The workers are down, so due messages are overdue, although the counts are equal.
       - { series: 'replicated_log_consumer_lag_seconds{instance="a:8080",consumer="overdue"}', values: "600x30" }
       - { series: 'replicated_log_consumer_backlog_messages{instance="a:8080",consumer="overdue"}', values: "100000x30" }
@@ -621,6 +571,7 @@ tests:
       - { series: 'replicated_log_consumer_delayed_messages{instance="a:8080",consumer="overdue"}', values: "100000x30" }
       - { series: 'replicated_log_consumer_dead_letters{instance="a:8080",consumer="overdue"}', values: "0x30" }
       - { series: 'replicated_log_consumer_paused{instance="a:8080",consumer="overdue"}', values: "0x30" }
+      - { series: 'replicated_log_consumer_stopped{instance="a:8080",consumer="overdue"}', values: "1x30" }
       # Due messages wait beside a dead letter.
       - { series: 'replicated_log_consumer_lag_seconds{instance="a:8080",consumer="mixed"}', values: "600x30" }
       - { series: 'replicated_log_consumer_backlog_messages{instance="a:8080",consumer="mixed"}', values: "50x30" }
@@ -628,11 +579,7 @@ tests:
       - { series: 'replicated_log_consumer_delayed_messages{instance="a:8080",consumer="mixed"}', values: "40x30" }
       - { series: 'replicated_log_consumer_dead_letters{instance="a:8080",consumer="mixed"}', values: "1x30" }
       - { series: 'replicated_log_consumer_paused{instance="a:8080",consumer="mixed"}', values: "0x30" }
-      # An older master has neither of the newer metrics.
-      - { series: 'replicated_log_consumer_lag_seconds{instance="a:8080",consumer="older"}', values: "600x30" }
-      - { series: 'replicated_log_consumer_backlog_messages{instance="a:8080",consumer="older"}', values: "50x30" }
-      - { series: 'replicated_log_consumer_in_flight_messages{instance="a:8080",consumer="older"}', values: "0x30" }
-      - { series: 'replicated_log_consumer_dead_letters{instance="a:8080",consumer="older"}', values: "1x30" }
+      - { series: 'replicated_log_consumer_stopped{instance="a:8080",consumer="mixed"}', values: "1x30" }
     alert_rule_test:
       - alertname: ReplicatedLogConsumerLagging
         eval_time: 20m
@@ -647,12 +594,7 @@ tests:
               summary: "Consumer mixed is lagging"
               description: "A message of mixed has been waiting for 10m 0s."
               runbook: docs/operate/runbooks.md#consumer-lagging
-          - exp_labels: {"severity": "warning", "consumer": "older"}
-            exp_annotations:
-              summary: "Consumer older is lagging"
-              description: "A message of older has been waiting for 10m 0s."
-              runbook: docs/operate/runbooks.md#consumer-lagging
-  - name: a paused consumer is lagging only five minutes after its resume
+  - name: a stopped and paused consumer is lagging only five minutes after its resume
     interval: 1m
     input_series:
       - { series: 'replicated_log_consumer_lag_seconds{instance="a:8080",consumer="mailer"}', values: "600x30" }
@@ -661,6 +603,7 @@ tests:
       - { series: 'replicated_log_consumer_delayed_messages{instance="a:8080",consumer="mailer"}', values: "0x30" }
       - { series: 'replicated_log_consumer_dead_letters{instance="a:8080",consumer="mailer"}', values: "0x30" }
       - { series: 'replicated_log_consumer_paused{instance="a:8080",consumer="mailer"}', values: "1x19 0x10" }
+      - { series: 'replicated_log_consumer_stopped{instance="a:8080",consumer="mailer"}', values: "1x30" }
     alert_rule_test:
       - { alertname: ReplicatedLogConsumerLagging, eval_time: 19m, exp_alerts: [] }
       - { alertname: ReplicatedLogConsumerLagging, eval_time: 24m, exp_alerts: [] }

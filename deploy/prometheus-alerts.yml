@@ -280,16 +280,12 @@ groups:
           description: "{{ $labels.consumer }} has had no pull for 15 minutes. If its application is down, jobs may be waiting in an outbox."
           runbook: docs/operate/runbooks.md#consumer-idle
       - alert: ReplicatedLogConsumerLagging
-        # The part after `or` is for older masters, which export no ready lag, and for stopped consumers, whose new
-        # messages are not ready. The lag includes dead letters, which are left to their own alert if the rest of the backlog
-        # is empty or not due yet. The oldest masters export neither `delayed` nor `paused`, so both appear only after `unless`.
+        # The part after `or` is for stopped consumers, whose new messages are not ready. The lag includes dead letters,
+        # which are left to their own alert if the rest of the backlog is empty or not due yet.
         expr: |
           max by (job, consumer) (replicated_log_consumer_ready_lag_seconds) > 300
           or (
-            max by (job, consumer) (
-              replicated_log_consumer_lag_seconds
-              unless (replicated_log_consumer_ready_lag_seconds unless replicated_log_consumer_stopped == 1)
-            ) > 300
+            max by (job, consumer) (replicated_log_consumer_lag_seconds and replicated_log_consumer_stopped == 1) > 300
             and max by (job, consumer) (replicated_log_consumer_backlog_messages + replicated_log_consumer_in_flight_messages) > 0
             unless on (job, consumer) (
               replicated_log_consumer_dead_letters > 0
