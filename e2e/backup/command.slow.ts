@@ -14,7 +14,6 @@ import {
   startBackup,
   startInterruptingProxy,
 } from '../../harness/backup/support.ts';
-import { missingHistory } from '../../harness/releases/history.ts';
 import { runCommand } from '../../harness/support/command.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
 import { SMALL_SEGMENTS, sealedSegments } from '../../harness/support/disk/segment-files.ts';
@@ -29,8 +28,8 @@ import {
   untilHealth,
 } from '../../harness/support/http/client.ts';
 import { ConsumerAt } from '../../harness/support/http/consumers.ts';
+import { startProxy } from '../../harness/support/http/http-proxy.ts';
 import { startCluster } from '../../harness/support/nodes/local.ts';
-import { OldRelease } from '../../harness/support/nodes/old-release.ts';
 import { freePort } from '../../harness/support/nodes/port.ts';
 import { processes } from '../../harness/support/nodes/processes.ts';
 import { waitFor } from '../../harness/support/wait.ts';
@@ -253,12 +252,13 @@ describe('replicated-log backup', { concurrency: 2 }, () => {
     assert.deepEqual([code, fs.existsSync(path)], [69, false]);
   });
 
-  it('reports that a cluster of 0.3.0 must be upgraded first', {
-    skip: missingHistory,
-  }, async (t) => {
-    const { starters } = await OldRelease.of(t, '0.3.0');
-    const { master, s1 } = await starters.startCluster(t, { count: 1 });
-    await assertRejected(t, [master, s1], newBackupPath(t), 1, /needs version 0.4.0/);
+  it('reports that the nodes have no GET /backup', async (t) => {
+    const { master } = await startCluster(t, { count: 0 });
+    const withoutRoute = await startProxy(
+      t,
+      (path) => master.url + path.replace('/backup', '/gone'),
+    );
+    await assertRejected(t, [withoutRoute], newBackupPath(t), 1, /the nodes have no GET \/backup/);
   });
 
   it('leaves an interrupted first backup marked as unfinished, until a later run', async (t) => {

@@ -4,8 +4,6 @@ import { rmSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { appendBatches, backUp, newBackupPath, startBackup } from '../../harness/backup/support.ts';
 import { MetricChecks } from '../../harness/monitoring/metric-checks.ts';
-import { missingHistory } from '../../harness/releases/history.ts';
-import { CommandRun } from '../../harness/support/command.ts';
 import {
   assertStatus,
   type HasUrl,
@@ -13,10 +11,7 @@ import {
   request,
 } from '../../harness/support/http/client.ts';
 import { kill, newDiskCluster, startRecovered } from '../../harness/support/nodes/local.ts';
-import { OldRelease } from '../../harness/support/nodes/old-release.ts';
 
-/** Its command sends no `Backup-State`. */
-const WITHOUT_BACKUP_STATE = '0.7.0';
 const FULL_DISK = {
   NODE_OPTIONS: `--import=${new URL('faulty-disk.mjs', import.meta.url).href}`,
   FAULT: 'ENOSPC',
@@ -28,16 +23,12 @@ const metrics = new MetricChecks({ backup: 'replicated_log_last_backup_timestamp
 const assertNoBackup = (node: HasUrl) => metrics.expect(node, { backup: null });
 
 describe('the time of the last backup', () => {
-  it('is set by the command of 0.7.0', { skip: missingHistory }, async (t) => {
-    const program = (await OldRelease.of(t, WITHOUT_BACKUP_STATE)).program('cli');
+  it('is set by a whole response to a request without Backup-State', async (t) => {
     const master = await startRecovered(t, []);
     await appendBatches(master, 'batch', 30);
-    const command = [process.execPath, program, 'backup', newBackupPath(t), '--nodes', master.url];
-    for (const expected of [/added 300/, /added 0|nothing/]) {
-      const before = Date.now() / 1000;
-      assert.match(await new CommandRun(t, command, {}).succeeded(), expected);
-      await metrics.expect(master, { backup: [before, Date.now() / 1000] });
-    }
+    const before = Date.now() / 1000;
+    assert.equal((await request(`${master.url}/backup`)).status, 200);
+    await metrics.expect(master, { backup: [before, Date.now() / 1000] });
   });
 
   it('stays as it is if the command has received everything, but cannot store it', async (t) => {

@@ -1,8 +1,7 @@
-/** What real nodes promise a worker across handovers, restores and upgrades. */
+/** What real nodes promise a worker across handovers and restores. */
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { describe, it } from 'node:test';
-import { missingHistory } from '../../harness/releases/history.ts';
 import { assertStatus, mustAppend } from '../../harness/support/http/client.ts';
 import {
   ConsumerAt,
@@ -11,8 +10,6 @@ import {
   LONG_POLL,
 } from '../../harness/support/http/consumers.ts';
 import { type Member, newDiskCluster, startElected } from '../../harness/support/nodes/local.ts';
-import { OldRelease } from '../../harness/support/nodes/old-release.ts';
-import { type Member as ProcessMember, processes } from '../../harness/support/nodes/processes.ts';
 import { waitFor } from '../../harness/support/wait.ts';
 
 const keysOf = (deliveries: readonly Delivery[]) => deliveries.map((one) => one.idempotencyKey);
@@ -98,25 +95,5 @@ describe('a master with a disk', () => {
     assert.notEqual(keysOf(taken)[1], keysOf(lost.taken)[1]);
     const { body } = await new ConsumerAt(master).pull({ ack: idsOf(lost.taken), max: 0 });
     assert.deepEqual(body.expired, idsOf(lost.taken).slice(1));
-  });
-});
-
-describe('an upgrade', { skip: missingHistory }, () => {
-  it('keeps the key of every message that the older version has stored', async (t) => {
-    const release = await OldRelease.of(t, '0.3.0');
-    const [node] = (await processes.newMembers(t, ['a'])) as [ProcessMember];
-    await node.start({}, release);
-    const mailer = await new ConsumerAt(node).create();
-    await mustAppend(node, { messages: ['delivered', 'waiting'] });
-    const before = await mailer.take();
-    const prefix = keysOf(before)[0]?.slice(0, -1);
-    // Creating a consumer also saves the progress of the others.
-    await new ConsumerAt(node, 'other').create();
-    await node.restart();
-    await mailer.until({ inFlight: 1 });
-    await mustAppend(node, { message: 'new' });
-    const keys = keysOf(await mailer.take({ release: idsOf(before), max: 3 }));
-    assert.deepEqual(keys.slice(0, 2), [`${prefix}1`, `${prefix}2`]);
-    assert.notEqual(keys[2], `${prefix}3`);
   });
 });

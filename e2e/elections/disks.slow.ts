@@ -2,20 +2,20 @@
 import assert from 'node:assert/strict';
 import { renameSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { FORMATS, missingHistory } from '../../harness/releases/history.ts';
 import {
   append,
   assertStatus,
+  frameOf,
   health,
   messages,
   mustAppend,
   post,
+  replicate,
   request,
   setFaults,
   waitForLength,
   waitForMessages,
 } from '../../harness/support/http/client.ts';
-import { OldRelease } from '../../harness/support/nodes/old-release.ts';
 import { freePort } from '../../harness/support/nodes/port.ts';
 import { kill, type Member, processes } from '../../harness/support/nodes/processes.ts';
 import { SHORT_ELECTION_TIMEOUT } from '../../harness/support/nodes/timeouts.ts';
@@ -113,20 +113,19 @@ describe('POST /recovery', () => {
     });
   });
 
-  it('recovers a log that no member knows to be complete', {
-    skip: missingHistory,
-  }, async (t) => {
+  it('recovers a log that no member knows to be complete', async (t) => {
     const cluster = processes.newDiskCluster(t);
-    const release = await OldRelease.of(t, FORMATS['replicated-log/1']);
-    const secondary = await cluster.start('s1', {}, release);
-    const before = await cluster.startRecovered({}, release);
-    assert.equal((await append(before, { messages: ['one', 'two'], w: 2 })).status, 201);
-    await kill(before, secondary);
+    for (const id of ['s1', 's2']) {
+      // Without `completeFrom` in a frame, a secondary never becomes complete.
+      const secondary = await cluster.start(id);
+      assert.equal((await replicate(secondary, [frameOf(1, 'one', 'two')])).status, 200);
+      await kill(secondary);
+    }
 
     const [members] = await processes.startElected(t, { CLUSTER_TOKEN: TOKEN });
     await Promise.all(members.nodes.map((member) => member.kill()));
     for (const member of members.nodes) member.wipe();
-    for (const [index, id] of ['master', 's1'].entries()) {
+    for (const [index, id] of ['s1', 's2'].entries()) {
       const { directory } = members.nodes[index] as Member;
       renameSync(cluster.directory(id), directory);
     }

@@ -7,7 +7,6 @@ import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { basename } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { missingHistory, RELEASES } from '../../harness/releases/history.ts';
 import {
   assertSame,
   fill,
@@ -20,7 +19,6 @@ import {
   indexedSegments,
   type SealedSegment,
   SMALL_SEGMENTS,
-  sealedSegments,
   tearIndex,
 } from '../../harness/support/disk/segment-files.ts';
 import {
@@ -31,10 +29,8 @@ import {
   mustAppend,
   request,
   untilHealth,
-  waitForLength,
 } from '../../harness/support/http/client.ts';
 import { follow } from '../../harness/support/http/events.ts';
-import { OldRelease } from '../../harness/support/nodes/old-release.ts';
 import { kill, processes } from '../../harness/support/nodes/processes.ts';
 import { waitFor } from '../../harness/support/wait.ts';
 import { ReplicatedLogClient } from '../../src/client.ts';
@@ -253,48 +249,4 @@ describe('indexes', () => {
     assert.equal(master.events('index-built').length, ours.segments.length);
     assert.deepEqual(master.events('segment-damaged'), []);
   });
-});
-
-describe('a directory with several segments of 16 MiB', { skip: missingHistory }, () => {
-  /** 36 MB, which fills two segments and exceeds the cache. */
-  const batches = Array.from({ length: 18 }, (_, batch) =>
-    Array.from({ length: 20 }, (_, index) => `${batch}.${index} ${'x'.repeat(100_000)}`),
-  );
-  const send = (master: { url: string }, batch: number) =>
-    append(master, { messages: batches[batch], w: 1 }, { 'idempotency-key': `"key-${batch}"` });
-  /** Bypasses the schema validation, which is slow for a log of this size. */
-  const served = async ({ url }: { url: string }) =>
-    (await fetch(`${url}/messages`, { headers: { accept: 'application/x-ndjson' } })).text();
-
-  for (const version of RELEASES) {
-    it(`written by ${version} is served unchanged, and that release still opens it`, async (t) => {
-      const cluster = processes.newDiskCluster(t);
-      const release = await OldRelease.of(t, version);
-      const startOld = () => cluster.startRecovered({}, release);
-      const old = await startOld();
-      for (const batch of batches.keys()) assert.equal((await send(old, batch)).status, 201);
-      await mustAppend(old, { message: 'in the third segment' });
-      const before = await served(old);
-      await kill(old);
-      const directory = cluster.directory('master');
-      const sealed = sealedSegments(directory);
-      assert(sealed.length >= 2, `${sealed.length} sealed segments`);
-      // Releases before 0.3.0 write no indexes.
-      const unindexed = sealed.filter(({ indexPath }) => !fs.existsSync(indexPath));
-
-      const upgraded = await cluster.startRecovered();
-      assert.equal(upgraded.events('index-built').length, unindexed.length);
-      await indexedSegments(directory);
-      await kill(upgraded);
-      const master = await cluster.startRecovered();
-      assert.deepEqual(master.events('index-built'), []);
-      assert((await served(master)) === before, 'the log differs after the upgrade');
-      for (const batch of [0, 10]) {
-        const { status, body } = await send(master, batch);
-        assert.deepEqual([status, body.seq], [200, batch * 20 + 1]);
-      }
-      await kill(master);
-      await waitForLength([await startOld()], batches.flat().length + 1);
-    });
-  }
 });

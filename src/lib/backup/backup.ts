@@ -141,14 +141,13 @@ class BackupRun {
     const errors: Error[] = [];
     for (const source of confirming) {
       const outcome = await this.#tryNode(source, true);
-      // The master's rejection holds for the cluster. During an upgrade, only some nodes lack the route.
-      if (!(outcome instanceof Error) || (isPermanent(outcome) && !lacksRoute(outcome)))
-        return outcome;
+      // The master's rejection holds for the cluster.
+      if (!(outcome instanceof Error) || isPermanent(outcome)) return outcome;
       errors.push(outcome);
     }
-    const mayHaveMaster = failures.length > 0 || !errors.every(lacksRoute);
+    const mayHaveMaster = failures.length > 0 || errors.length > 0;
     if (mayHaveMaster && this.#stalledMs < Math.min(MASTER_WAIT_MS, timeoutMs))
-      return errors.find((error) => !isPermanent(error)) ?? (failures[0] as Error);
+      return errors[0] ?? (failures[0] as Error);
     const unconfirmedErrors: Error[] = [];
     for (const source of sources) {
       const outcome = await this.#tryNode(source, false);
@@ -235,8 +234,4 @@ class BackupRun {
 function isPermanent(error: Error): boolean {
   if (!(error instanceof ProblemError) || error.status >= 500) return false;
   return ![408, 421, 429].includes(error.status);
-}
-
-function lacksRoute(error: Error): boolean {
-  return error instanceof ProblemError && error.status === 404;
 }

@@ -51,7 +51,7 @@ export class RestoreDirectory {
     assertEmpty(directory.path);
     directory.withFile(RESTORING_NAME, () => {}, 'a');
     directory.syncAlways();
-    // Older versions know only this marker.
+    // Without this marker too, an older build would serve the half-written restore.
     markUnfinishedBackup(directory);
     for (const name of listFiles(directory.path))
       if (name !== RESTORING_NAME && name !== UNFINISHED_NAME)
