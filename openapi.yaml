@@ -23,6 +23,7 @@ info:
       503 or 507 was not stored and used no position, unless the problem contains `"appended": true`. After a 504 or no
       response the outcome is unknown: retry with the same `Idempotency-Key`. A 504 from a node includes that key.
     - Every JSON response ends with a newline.
+    - Every response, and every request of a node to another node, has `Node-Protocol`; see the header `NodeProtocol`.
     - CORS: responses to the web UI of another node of the cluster also have `Access-Control-Allow-Origin`,
       `Access-Control-Expose-Headers` and `Vary: Origin`. The `OPTIONS` preflight gets 204.
     - Streaming media types (NDJSON, server-sent events) describe one item in `x-item-schema`, which later versions of
@@ -150,15 +151,6 @@ paths:
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/TokenLacksRight' }
         '405': { $ref: '#/components/responses/MethodNotAllowed' }
-        '409':
-          description: The log's first tags are rejected while a node of an older version responds; nothing was appended
-          headers:
-            Log-Committed: { $ref: '#/components/headers/LogCommitted' }
-            Log-Id: { $ref: '#/components/headers/LogId' }
-            X-Request-Id: { $ref: '#/components/headers/RequestId' }
-          content:
-            application/problem+json:
-              schema: { $ref: '#/components/schemas/OldMemberProblem' }
         '413': { $ref: '#/components/responses/ContentTooLarge' }
         '410':
           description: |
@@ -321,7 +313,7 @@ paths:
             Log-Position: { $ref: '#/components/headers/LogPosition' }
             Log-Last-Seq:
               description: |
-                Present for NDJSON, except up to 0.5.0: the seq of its last line, or 0 if it has none. A body that ends
+                Present for NDJSON: the seq of its last line, or 0 if it has none. A body that ends
                 before that line is incomplete, even if a proxy has ended it properly.
               schema: { type: integer, minimum: 0 }
             Log-Id: { $ref: '#/components/headers/LogId' }
@@ -1261,7 +1253,7 @@ paths:
       operationId: previewConsumerFilter
       summary: Count the unfinished messages under a new filter
       description: |
-        Without `tags`, the new filter matches all messages. Changes nothing. Nodes up to 0.5.0 return 404 `not-found`.
+        Without `tags`, the new filter matches all messages. Changes nothing.
       security: [{}, { apiToken: [] }]
       parameters:
         - $ref: '#/components/parameters/Tags'
@@ -1407,7 +1399,7 @@ paths:
             Log-Mismatch:
               description: >-
                 `node` if the cluster has a different log than this node; `members` if the members have different logs
-                and none has a quorum. Otherwise absent, as in an event stream and in versions up to 0.5.0.
+                and none has a quorum. Otherwise absent, as in an event stream.
               schema: { type: string, examples: [node, members] }
             Vary: { $ref: '#/components/headers/VaryAlways' }
             X-Accel-Buffering: { $ref: '#/components/headers/NoBuffering' }
@@ -1713,14 +1705,6 @@ paths:
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/TokenLacksRight' }
         '404': { $ref: '#/components/responses/NotFound' }
-        '409':
-          description: The secondary runs a version without `partitionMs`, and has changed nothing
-          headers:
-            Cache-Control: { $ref: '#/components/headers/Uncached' }
-            X-Request-Id: { $ref: '#/components/headers/RequestId' }
-          content:
-            application/problem+json:
-              schema: { $ref: '#/components/schemas/OldMemberProblem' }
         '413': { $ref: '#/components/responses/ContentTooLarge' }
         '415': { $ref: '#/components/responses/UnsupportedMediaType' }
         '503': { $ref: '#/components/responses/NoAnswer' }
@@ -1740,6 +1724,11 @@ paths:
 
         A member also sends `Member-Id`, `Member-Boot-Id` and `Log-Members`, all or none of them: its name, incarnation
         and configuration. It sends its member list in `Member-List`.
+
+        A poll or a prepare needs `Node-Protocol: 1` or higher, also if it is sent by hand. Without that header it needs
+        all features in `Node-Features`. Otherwise it gets 409 `old-member`, and changes nothing. Two requests need
+        neither: a plain `GET`, and at a member or a read replica a poll without `Member-Id` and `Node-Port`, with which
+        0.11.0 probes addresses.
       security: [{}, { clusterToken: [] }]
       parameters:
         - name: Log-Id
@@ -1827,11 +1816,16 @@ paths:
             The port on which the sender listens. If a master is unreachable at its address in the member list, the
             receiver tries this port at the source address of the request.
           schema: { type: integer, minimum: 1, maximum: 65535 }
+        - name: Node-Protocol
+          in: header
+          description: The sender's protocol number. The sender of a higher number decides whether it accepts this node.
+          schema: { type: integer, minimum: 1 }
+          example: 1
         - name: Node-Features
           in: header
-          description: The features of the sender's version, separated by commas. The response then has `features`.
+          description: The sender's features, separated by commas. Ignored if the request has `Node-Protocol`.
           schema: { type: string }
-          example: tags
+          example: tags,consumers,epoch-keys,delays,replay,rates,message-status
         - name: Heartbeat-Interval-Ms
           in: header
           description: The sender's heartbeat interval. It counts as live for three intervals, but at least for 3 s.
@@ -1873,6 +1867,7 @@ paths:
         '200':
           description: The current state of the secondary
           headers:
+            Node-Protocol: { $ref: '#/components/headers/NodeProtocol' }
             Cache-Control: { $ref: '#/components/headers/NoStore' }
           content:
             application/json:
@@ -1919,9 +1914,8 @@ paths:
         '404': { $ref: '#/components/responses/NotFound' }
         '409':
           description: |
-            The sender has a different `MEMBERS` setting and the log is not created yet, or runs a version that is
-            unaware of membership changes, or belongs to another cluster, or is a candidate whose version cannot store
-            the tags in this node's log.
+            The sender has a different `MEMBERS` setting and the log is not created yet, or is too old, or belongs to
+            another cluster.
           headers:
             Cache-Control: { $ref: '#/components/headers/Uncached' }
             X-Request-Id: { $ref: '#/components/headers/RequestId' }
@@ -2315,7 +2309,6 @@ paths:
                   - $ref: '#/components/schemas/ChangeUnderWayProblem'
                   - $ref: '#/components/schemas/FixedMembersProblem'
                   - $ref: '#/components/schemas/NoDiskProblem'
-                  - $ref: '#/components/schemas/OldMemberProblem'
                   - $ref: '#/components/schemas/ReaderBehindProblem'
                   - $ref: '#/components/schemas/TooFewMembersProblem'
               example:
@@ -2355,7 +2348,6 @@ paths:
                   - $ref: '#/components/schemas/ChangeUnderWayProblem'
                   - $ref: '#/components/schemas/FixedMembersProblem'
                   - $ref: '#/components/schemas/IsMasterProblem'
-                  - $ref: '#/components/schemas/OldMemberProblem'
                   - $ref: '#/components/schemas/TooFewMembersProblem'
         '421': { $ref: '#/components/responses/NotMaster' }
         '503': { $ref: '#/components/responses/NoWritingMaster' }
@@ -2511,15 +2503,6 @@ paths:
         '401': { $ref: '#/components/responses/Unauthorized' }
         '403': { $ref: '#/components/responses/TokenLacksRight' }
         '404': { $ref: '#/components/responses/NotFound' }
-        '409':
-          description: The log's first tags are rejected while a node of an older version responds; nothing was appended
-          headers:
-            Log-Committed: { $ref: '#/components/headers/LogCommitted' }
-            Log-Id: { $ref: '#/components/headers/LogId' }
-            X-Request-Id: { $ref: '#/components/headers/RequestId' }
-          content:
-            application/problem+json:
-              schema: { $ref: '#/components/schemas/OldMemberProblem' }
         '412':
           description: The log lacks the append in `Log-After-Key`, or the `unless` of a batch fails; nothing was appended
           headers:
@@ -2951,8 +2934,13 @@ components:
     ETag:
       required: true
       schema: { $ref: '#/components/schemas/EntityTag' }
+    NodeProtocol:
+      description: >-
+        The version of the protocol between nodes, which is 1. Each release has an oldest protocol that it accepts, here 1,
+        and accepts every higher one. A node without this header is accepted if it announces all features, as 0.11.0 does.
+      schema: { type: integer, minimum: 1 }
     NodeFeatures:
-      description: The features of the version that has served the request, separated by commas. Absent up to 0.4.0.
+      description: The features of the node that has served the request, separated by commas
       schema: { type: string, minLength: 1 }
     LogId:
       description: The id of the log, percent-encoded. Absent if the node has no log yet.
@@ -3184,7 +3172,7 @@ components:
         application/problem+json:
           schema: { $ref: '#/components/schemas/ContentTooLargeProblem' }
     UnsupportedMediaType:
-      description: The body has an unsupported media type, is neither UTF-8 nor UTF-16, or is compressed
+      description: The body has an unsupported media type, declares a charset other than UTF-8, or is compressed
       headers:
         Cache-Control: { $ref: '#/components/headers/Uncached' }
         Log-Committed: { $ref: '#/components/headers/LogCommitted' }
@@ -3197,8 +3185,8 @@ components:
           schema: { $ref: '#/components/schemas/UnsupportedMediaTypeProblem' }
     NotMaster:
       description: |
-        This member is not the master. The problem names the master; nodes do not redirect. Appends, trims and reads are
-        forwarded, so only older versions return this status for them.
+        This member is not the master. The problem names the master; nodes do not redirect. A client's appends, trims
+        and reads are forwarded instead.
       headers:
         Cache-Control: { $ref: '#/components/headers/Uncached' }
         Log-Committed: { $ref: '#/components/headers/LogCommitted' }
@@ -3305,10 +3293,7 @@ components:
         application/problem+json:
           schema: { $ref: '#/components/schemas/MethodNotAllowedProblem' }
     ConsumerConflict:
-      description: >-
-        Nothing was changed. Only `PUT` gets `consumer-differs` and `too-many-consumers`. Any request gets `old-member` if
-        the master runs a version without consumers. So does a consumer's first delay, snooze, permanent nack, pause or
-        reset, and any replay or new filter, while any member runs a version without them.
+      description: Nothing was changed. Only `PUT` gets `consumer-differs` and `too-many-consumers`.
       headers:
         Cache-Control: { $ref: '#/components/headers/Uncached' }
         Log-Committed: { $ref: '#/components/headers/LogCommitted' }
@@ -3321,7 +3306,6 @@ components:
             anyOf:
               - $ref: '#/components/schemas/ConsumerDiffersProblem'
               - $ref: '#/components/schemas/TooManyConsumersProblem'
-              - $ref: '#/components/schemas/OldMemberProblem'
     ConsumersUnavailable:
       description: The request cannot be served now. It may have taken effect, and is safe to retry.
       headers:
@@ -3787,10 +3771,10 @@ components:
           description: The delay after the first nack
           $ref: '#/components/schemas/Count'
         maxPerMinute:
-          description: The maximum number of deliveries per minute to all workers together; 0 for no limit. An older master omits it.
+          description: The maximum number of deliveries per minute to all workers together; 0 for no limit.
           $ref: '#/components/schemas/Count'
         maxPerKeyPerMinute:
-          description: The maximum number of deliveries per minute of each key; 0 for no limit. An older master omits it.
+          description: The maximum number of deliveries per minute of each key; 0 for no limit.
           $ref: '#/components/schemas/Count'
         backlog:
           description: Unfinished messages that are neither in flight nor dead, counted up to 100,000
@@ -3830,7 +3814,7 @@ components:
         oldestUnfinishedMs:
           description: >-
             The time since the append of the oldest unfinished message, which may be dead, snoozed, blocked or not due;
-            0 if there is none. An older node omits it.
+            0 if there is none.
           $ref: '#/components/schemas/Count'
         retentionUsed:
           description: >-
@@ -4477,7 +4461,7 @@ components:
         differentSettings:
           description: >-
             Present while a secondary has another retention, size limit, `DEFAULT_W` or client token than the master.
-            The secondary of a fixed master has only tokens. Read replicas and nodes up to 0.10.0 are not compared.
+            The secondary of a fixed master has only tokens. Read replicas are not compared.
           type: array
           minItems: 1
           items:
@@ -4603,7 +4587,9 @@ components:
           description: Only if the master is elected
           $ref: '#/components/schemas/Members'
         reason:
-          description: Why the node's last campaign failed, or why it stepped down; only on a member
+          description: >-
+            Why a member's last campaign failed, or why it stepped down. On any node without a master, also that it has
+            rejected a node as too old.
           type: string
           minLength: 1
         epoch:
@@ -4636,7 +4622,7 @@ components:
         diskFull: { $ref: '#/components/schemas/DiskFull' }
         partitionedUntil: { $ref: '#/components/schemas/PartitionedUntil' }
     Features:
-      description: The features of the node's version, such as `delays`. Versions up to 0.4.0 omit this.
+      description: The features of the node, such as `delays`
       type: array
       items: { $ref: '#/components/schemas/Name' }
     FullLogCause:
@@ -4740,7 +4726,7 @@ components:
           description: Why the member cannot connect to the requesting master; absent if it can
           type: string
         features:
-          description: The features of the node's version, such as `tags`; only if the request has `Node-Features`
+          description: The features of the node, in the response to a poll or a prepare. Ignored if it has `Node-Protocol`.
           type: array
           items: { $ref: '#/components/schemas/Name' }
         consumers:
@@ -4830,7 +4816,7 @@ components:
           description: Part of every delivery id
           $ref: '#/components/schemas/Count'
         settings:
-          description: The settings of the features that the consumer needs
+          description: The consumer's settings. A missing delay or rate limit has its default.
           type: object
         epochKeysFrom:
           description: The first seq whose idempotency key depends on the ballot of its entry
@@ -4840,7 +4826,7 @@ components:
         tagsAtPause:
           description: >-
             The earlier filter, from a change during a pause until the resume. An ack then opens the order key's next
-            match of either filter, and retention counts the matches of both as skipped. Older versions ignore it.
+            match of either filter, and retention counts the matches of both as skipped.
           anyOf:
             - $ref: '#/components/schemas/Filter'
             - { type: 'null' }
@@ -4866,7 +4852,7 @@ components:
           description: Incremented by a replay of one order key
           $ref: '#/components/schemas/Count'
         replayed:
-          description: The seqs whose deliveries have `replayed`. Older versions ignore it.
+          description: The seqs whose deliveries have `replayed`.
           type: array
           items:
             type: object
@@ -4935,7 +4921,7 @@ components:
           description: The seq of the first message
           $ref: '#/components/schemas/Position'
         taggedFrom:
-          description: Replaces `from` in a frame with `tags`, so that a version without tags rejects the frame
+          description: Replaces `from` in a frame with `tags`
           $ref: '#/components/schemas/Position'
         messages:
           description: A frame without messages queries the length of the log
@@ -5029,7 +5015,7 @@ components:
             Partitions the node for this many ms from now; 0 heals it. It then exchanges nothing with other nodes,
             heartbeats included: their connections are closed without a response. It keeps its log, and clients still
             reach it, as do requests to `/secondaries/{id}/faults`. A restart also heals it. A response has the
-            remaining time, and omits the field if there is no partition. Versions up to 0.10.0 reject it with 400.
+            remaining time, and omits the field if there is no partition.
           type: integer
           minimum: 0
           maximum: 3600000
@@ -5065,7 +5051,7 @@ components:
         title: { type: string, examples: [The request is not valid] }
         status: { const: 400 }
         features:
-          description: On the routes of consumers, so that a client can recognize a node that is too old for its request
+          description: Present on the routes of consumers
           $ref: '#/components/schemas/Features'
         reason:
           description: For a request that does not fit the consumer, the same as `detail`
@@ -5316,15 +5302,13 @@ components:
         title: { type: string, examples: [The master cannot be removed] }
         status: { const: 409 }
     OldMemberProblem:
+      description: The sender of a poll or a prepare is too old for this node
       type: object
       allOf: [{ $ref: '#/components/schemas/Problem' }]
       properties:
         type: { const: /problems/old-member }
         title: { type: string, examples: [A member runs an older version] }
         status: { const: 409 }
-        feature:
-          description: The feature that the older version lacks, such as `tags`; absent for membership changes
-          type: string
     NoDiskProblem:
       description: The read replica runs without `DATA_DIR`
       type: object

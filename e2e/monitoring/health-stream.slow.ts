@@ -59,7 +59,7 @@ describe('/secondaries/{id}/faults on the master', () => {
     assert.deepEqual((await request(url)).body, NONE);
     const direct = async (node: HasUrl) => (await request(`${node.url}/faults`)).body;
     const set = { ...NONE, delayMs: 70, errorRate: 0.25 };
-    // `reorder` is included only while it is on, because older nodes do not know the field.
+    // `reorder` is included only while it is on.
     const steps = [
       [{}, NONE],
       [{ reorder: true }, { ...NONE, reorder: true }],

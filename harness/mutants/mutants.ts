@@ -18,6 +18,7 @@ import { DECISION_BUGS } from './decision-bugs.ts';
 import { DELAY_BUGS } from './delay-bugs.ts';
 import { ELECTION_BUGS } from './election-bugs.ts';
 import { ENTITY_BUGS } from './entity-bugs.ts';
+import { HANDSHAKE_BUGS } from './handshake-bugs.ts';
 import { MASTER_BUGS } from './master-bugs.ts';
 import { MEMBERSHIP_BUGS } from './membership-bugs.ts';
 import { MESSAGE_STATUS_BUGS } from './message-status-bugs.ts';
@@ -51,6 +52,7 @@ export const MUTANTS: readonly Mutant[] = [
     COMPLETENESS_BUGS,
     TAIL_BUGS,
     COLD_LOG_BUGS,
+    HANDSHAKE_BUGS,
   ),
   ...mutantsFor('elections', ELECTION_BUGS, MEMBERSHIP_BUGS, RETENTION_BUGS),
   ...withSeeds(workloadSeeds, mutantsFor('', TAG_BUGS)),

@@ -59,7 +59,7 @@ const DEPENDENT_FIELDS: Readonly<Record<string, Readonly<Record<string, readonly
   },
   MasterHealth: { bootId: ['role'], role: ['master'], master: ['members'], members: ['bootId'] },
   SecondaryHealth: { role: ['master'] },
-  FollowerHealth: { master: ['members'], members: ['role', 'master'], reason: ['role'] },
+  FollowerHealth: { master: ['members'], members: ['role', 'master'] },
   Heartbeat: {
     list: ['members', 'disk'],
     disk: ['members', 'list'],

@@ -130,6 +130,8 @@ export function checkHead(head: ResponseHead): Pointer | null {
     const value = isInteger && /^(0|[1-9]\d*)$/.test(text) ? Number(text) : text;
     checkValue(schema, value, `${header} of ${name}`);
   }
+  // The document's introduction describes it for all responses.
+  sent.delete('node-protocol');
   const type = sent.get('content-type');
   sent.delete('content-type');
   assert.deepEqual([...sent.keys()], [], `${name} has headers that ${pointer} does not describe`);

@@ -69,7 +69,7 @@ export class ConsumerOperator {
     await this.#post('/resume');
   }
 
-  /** Repeats the last reset, or sends a `PUT` without `delayMs`, as an older worker does. */
+  /** Repeats the last reset, or sends a `PUT` without `delayMs`, as a worker without that option does. */
   async #sendHarmlessRequest(): Promise<void> {
     // In memory the consumer may have been lost, and these requests would then change it.
     if (this.#run.history.mode === 'memory') return;

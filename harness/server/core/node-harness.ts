@@ -189,9 +189,9 @@ export class NodeHarness extends BaseHarness {
   reply(
     id: string,
     length: number,
-    more: Partial<HeartbeatResponse> & { isComplete?: boolean; knowsLists?: boolean } = {},
+    more: Partial<HeartbeatResponse> & { isComplete?: boolean } = {},
   ): this {
-    const { isComplete = true, knowsLists = true, bootId = `${id}/1`, ...other } = more;
+    const { isComplete = true, bootId = `${id}/1`, ...other } = more;
     const prepare = this.requests.get(id)?.prepare ?? { epoch: 1, writer: 'W' };
     const prepareReply = {
       writer: prepare.writer,
@@ -203,7 +203,7 @@ export class NodeHarness extends BaseHarness {
     const state = { nodeId: id, bootId, logId: 'L', epoch: prepare.epoch, length };
     const { list } = this.requests.get(id) ?? {};
     const disk = isComplete ? firstDisk(id) : `disk ${bootId}`;
-    const membership = { members: MEMBERS, ...(knowsLists && { disk, ...(list && { list }) }) };
+    const membership = { members: MEMBERS, disk, ...(list && { list }) };
     const response = { ...state, ...membership, prepareReply, ...other };
     this.master.heartbeatReceived(this.peers.indexOf(id), response, this.now);
     return this;

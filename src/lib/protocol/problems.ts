@@ -4,10 +4,7 @@
  * itself.
  */
 
-/**
- * The status and title of every problem. Do not reword a title: the openapi.yaml of early builds
- * of 0.1.0 declares titles as constants, and clients generated from it validate them.
- */
+/** The status and title of every problem. */
 export const PROBLEMS = {
   'bad-json': [400, 'The body is not valid JSON'],
   'bad-request': [400, 'The request is not valid'],

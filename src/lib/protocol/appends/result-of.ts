@@ -1,7 +1,7 @@
 /**
  * The preferences that mark appends as a worker's results: `result-of=<Log-Id of the pull>`, and `replayed` for
- * such deliveries. They are the same for many results, which can therefore share a request. Older nodes ignore
- * them, and unlike a new header they pass every CORS preflight.
+ * such deliveries. They are the same for many results, which can therefore share a request. Unlike a
+ * header of their own, they pass every CORS preflight.
  */
 
 export interface ResultOf {

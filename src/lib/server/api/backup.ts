@@ -15,7 +15,12 @@ import { type EpochStart, endOfStart, findEpochStart, WHOLE_LIST } from '../core
 import type { Role } from '../core/role.ts';
 import { isClosed } from '../http/inbound/closed.ts';
 import { positiveParameter } from '../http/inbound/query.ts';
-import { type RequestContext, readyForMore, writeAll } from '../http/inbound/request-context.ts';
+import {
+  type RequestContext,
+  readyForMore,
+  writeAll,
+  writeHead,
+} from '../http/inbound/request-context.ts';
 import { type Route, route } from '../http/inbound/server.ts';
 import { toHttpProblem } from '../http/rejections.ts';
 import {
@@ -31,7 +36,7 @@ import type { NodePort } from './ports.ts';
 import type { MasterLength } from './read/linearizable.ts';
 import { resolveReadConcern } from './read/visibility.ts';
 
-const HEADERS = { 'Content-Type': NDJSON, 'Cache-Control': 'no-store' };
+const HEADERS = ['Content-Type', NDJSON, 'Cache-Control', 'no-store'];
 
 export function backupRoute(port: NodePort, masterLength: MasterLength | null): Route {
   const responses = new Set<ServerResponse>();
@@ -39,7 +44,7 @@ export function backupRoute(port: NodePort, masterLength: MasterLength | null): 
     const { concern, end } = parseRequest(context.queryValues);
     if (context.req.method === 'HEAD' && context.req.headers['backup-state'] === 'stored') {
       port.recordBackup();
-      context.res.writeHead(200, HEADERS).end();
+      writeHead(context.res, 200, HEADERS).end();
       return;
     }
     // The handler of a client that has disconnected may never return.
@@ -96,7 +101,7 @@ async function sendBackup(
   }
   if (rejection !== null) throw toHttpProblem(rejection);
   log.requireReadable(from, committed);
-  res.writeHead(200, HEADERS);
+  writeHead(res, 200, HEADERS);
   const isSent = req.method !== 'HEAD' && (await writeFrames(res, core, from, committed));
   if (isSent && req.headers['backup-state'] !== 'copying') port.recordBackup();
   if (!res.destroyed) res.end();

@@ -67,10 +67,6 @@ function requireReady(port: NodePort, asMaster: boolean): void {
   if (stale?.isRejected) throw new HttpProblem('not-ready', stale.reason);
 }
 
-/**
- * These are not in the body, because the openapi.yaml of early builds of 0.1.0 forbids additional
- * fields.
- */
 function buildHeaders({ core }: NodePort, disk: DiskSpace | null): string[] {
   return Object.entries({
     'Node-Time': Date.now(),
@@ -112,7 +108,7 @@ function buildHealth(port: NodePort, nodeId: string): object {
     return { ...identity, ...log, ...masterPart(master, port.now()), ...warnings, discarded };
   }
   const { bootId, bufferedCount } = core;
-  const noMasterReason = core.noMasterReason(port.now());
+  const noMasterReason = core.noMasterReason(port.now()) ?? port.oldSenderReason();
   const status = core.role === 'candidate' ? 'recovering' : 'ok';
   const reason = noMasterReason === null ? {} : { reason: noMasterReason };
   const identity = { status, nodeId, bootId, ...role, ...elected };

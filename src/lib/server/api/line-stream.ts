@@ -10,7 +10,7 @@ import { LineSplitter, LineTooLong } from '../../protocol/encoding/lines.ts';
 import { HttpProblem } from '../../protocol/problems.ts';
 import { tooSlow } from '../http/inbound/body.ts';
 import { onImmediate } from '../http/inbound/immediate-queue.ts';
-import { type RequestContext, STREAMED } from '../http/inbound/request-context.ts';
+import { type RequestContext, STREAMED, writeHead } from '../http/inbound/request-context.ts';
 import { Reservation } from '../http/inbound/reservation.ts';
 import { BODY_TIMEOUT_MS } from '../http/limits.ts';
 import { memoryBudget } from '../http/memory-budget.ts';
@@ -147,7 +147,7 @@ export abstract class LineStreamRequest {
     const output = this.#output;
     if (output === '' || res.writableEnded) return;
     this.#output = '';
-    if (!res.headersSent) res.writeHead(200, [...RESULT_HEADERS]);
+    if (!res.headersSent) writeHead(res, 200, RESULT_HEADERS);
     if (output.length <= BUFFER_FREE_BYTES) res.write(output);
     else {
       const reservation = new Reservation(res, memoryBudget.responses);
@@ -168,7 +168,7 @@ export abstract class LineStreamRequest {
     this.#flush();
     if (res.writableEnded) return;
     // A body without lines gets an empty list of results.
-    if (!res.headersSent) res.writeHead(200, [...RESULT_HEADERS]);
+    if (!res.headersSent) writeHead(res, 200, RESULT_HEADERS);
     // The rest of the body is not read, so the connection ends with the response.
     res.end(() => req.complete || req.socket.destroySoon());
   }

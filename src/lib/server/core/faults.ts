@@ -31,7 +31,7 @@ export interface Faults {
   readonly errorAfterApplyRate: number;
   /**
    * Whether every second frame with messages is overtaken by the next one, and applied `delayMs`
-   * after it. Omitted when off, because older nodes reject unknown fields.
+   * after it. Omitted when off.
    */
   readonly reorder?: boolean;
 }

@@ -90,7 +90,7 @@ function isReplacement(next: FixedMaster, current: FixedMaster): boolean {
   return current.addresses?.every((address) => listed.has(address)) ?? false;
 }
 
-/** Older versions send no boot id, so only their lists distinguish them. */
+/** Without a boot id, only their lists distinguish masters. */
 function incarnationKey({ bootId, secondaries }: FixedMaster): string {
   return bootId ?? secondaries;
 }

@@ -10,7 +10,7 @@ import type { HeartbeatRequest } from './rpc.ts';
 const ADVICE =
   "If the cluster's log is the right one, stop this node, move its DATA_DIR away if it has one, and start it empty";
 
-/** Begins each reason that is about different logs. Do not reword it: the clients of 0.5.0 match it. */
+/** Begins each reason that is about different logs. */
 const LOG_MISMATCH = 'log-mismatch: ';
 
 /**

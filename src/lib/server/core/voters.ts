@@ -18,8 +18,8 @@ export interface StorageClaim {
 }
 
 /**
- * Extracts the claim from a response. A node of a version without member lists occupies its initial
- * slot while it is complete.
+ * Extracts the claim from a response. A node that reports no disk occupies its initial slot while it
+ * is complete.
  */
 export function extractClaim(id: string, { disk, prepareReply }: HeartbeatResponse): StorageClaim {
   const isComplete = prepareReply?.isComplete ?? null;

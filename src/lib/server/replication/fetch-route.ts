@@ -10,7 +10,7 @@ import { FRAME_EPOCHS_MAX } from '../core/replication/outgoing-stream.ts';
 import type { Role } from '../core/role.ts';
 import type { Secondary } from '../core/secondary.ts';
 import { positiveParameter } from '../http/inbound/query.ts';
-import { type RequestContext, readyForMore } from '../http/inbound/request-context.ts';
+import { type RequestContext, readyForMore, writeHead } from '../http/inbound/request-context.ts';
 import { encodeFrame } from '../wire/frame.ts';
 import { prefetch } from './prefetch.ts';
 
@@ -28,8 +28,8 @@ export async function exportLog(
   if (logId === null || epoch === 0) throw new HttpProblem('not-found', 'this node has no log yet');
   const first = Math.max(from, core.log.start);
   core.log.requireReadable(first, length);
-  const headers = { 'Content-Type': 'application/x-ndjson', 'Cache-Control': 'no-store' };
-  res.writeHead(200, { ...headers, 'Log-Length': length });
+  const headers = ['Content-Type', 'application/x-ndjson', 'Cache-Control', 'no-store'];
+  writeHead(res, 200, [...headers, 'Log-Length', String(length)]);
   if (req.method === 'HEAD') res.end();
   else await writeFrames(res, core, logId, first, length);
 }

@@ -7,12 +7,14 @@ import { requestPeer } from './peer-rpc.ts';
 const HEALTH_BYTES_MAX = 1024 * 1024;
 
 /** Resolves with the body. The route needs no token. Rejects as `requestPeer` does. */
-export function fetchMasterHealth(
+export async function fetchMasterHealth(
   masterUrl: string,
   partition: Partition,
   timeoutMs: number,
 ): Promise<Uint8Array> {
   const caller = { token: null, partition };
   const init = { headers: { [FORWARDED]: '1' } };
-  return requestPeer(`${masterUrl}/health`, caller, timeoutMs, init, HEALTH_BYTES_MAX);
+  const url = `${masterUrl}/health`;
+  const { body } = await requestPeer(url, caller, timeoutMs, init, HEALTH_BYTES_MAX);
+  return body;
 }

@@ -36,7 +36,7 @@ export async function requestJoin(
   const headers = { 'content-type': 'application/json' };
   const init = { method: 'POST', headers, body: JSON.stringify(reader) };
   try {
-    const body = await requestPeer(`${url}/readers`, caller, timeoutMs, init);
+    const { body } = await requestPeer(`${url}/readers`, caller, timeoutMs, init);
     const { joined, master } = tryParseObject(body) ?? {};
     const { id, url: masterUrl = '' } = (master ?? {}) as Fields;
     if (typeof id !== 'string' || typeof masterUrl !== 'string')

@@ -8,6 +8,7 @@
  */
 import dns, { type LookupAddress } from 'node:dns';
 import { isIP } from 'node:net';
+import { NODE_PROTOCOL } from '../../protocol/cluster/node-protocol.ts';
 import { NOT_A_BROWSER } from '../http/inbound/csrf.ts';
 import { DnsCache, type NameError } from '../http/outbound/dns-cache.ts';
 
@@ -37,6 +38,7 @@ export async function fetchPeer(url: string, options: RequestInit): Promise<Resp
   const mustClose = misdirectedOrigins.delete(new URL(url).origin);
   const init = withHeaders(options, {
     ...NOT_A_BROWSER,
+    'node-protocol': NODE_PROTOCOL,
     ...(mustClose ? { connection: 'close' } : {}),
   });
   const name = parseDnsName(url);

@@ -30,7 +30,7 @@ export async function fetchReadIndex(
   // time.
   const waitMs = Math.max(1, Math.min(TIMER_MS_MAX, Math.floor(timeoutMs)));
   try {
-    const body = await requestPeer(`${master.url}/read-index?waitMs=${waitMs}`, caller, waitMs);
+    const { body } = await requestPeer(`${master.url}/read-index?waitMs=${waitMs}`, caller, waitMs);
     const length = tryParseObject(body)?.length;
     if (isCount(length)) return length;
   } catch (error) {

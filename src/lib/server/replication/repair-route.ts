@@ -11,7 +11,7 @@ import { copyMessages } from '../core/log/messages.ts';
 import type { Role } from '../core/role.ts';
 import type { Frame } from '../core/rpc.ts';
 import { positiveParameter } from '../http/inbound/query.ts';
-import { type RequestContext, readyForMore } from '../http/inbound/request-context.ts';
+import { type RequestContext, readyForMore, writeHead } from '../http/inbound/request-context.ts';
 import { encodeFrame } from '../wire/frame.ts';
 import { fetchFrames } from './fetch-client.ts';
 import { loadFrame } from './fetch-route.ts';
@@ -43,7 +43,7 @@ export async function exportRange(
     throw new HttpProblem('diverged', detail, { seq: to, length: log.length });
   }
   log.requireReadable(from, to);
-  res.writeHead(200, { 'Content-Type': 'application/x-ndjson', 'Cache-Control': 'no-store' });
+  writeHead(res, 200, ['Content-Type', 'application/x-ndjson', 'Cache-Control', 'no-store']);
   const origin = { logId, epoch, writer, log, keys, epochs: null, part: WHOLE_LIST };
   for (let seq = from; seq <= to && req.method !== 'HEAD' && !res.destroyed; ) {
     const last = await loadFrame(core, seq, to, truncations);

@@ -13,7 +13,7 @@ import type { Rejection } from '../core/rejection.ts';
 import type { Frame, HeartbeatRequest, HeartbeatResponse, Sender } from '../core/rpc.ts';
 import type { FrameResponse, Secondary } from '../core/secondary.ts';
 import { requireContentType } from '../http/headers.ts';
-import { type RequestContext, STREAMED } from '../http/inbound/request-context.ts';
+import { type RequestContext, STREAMED, writeHead } from '../http/inbound/request-context.ts';
 import { toHttpProblem } from '../http/rejections.ts';
 import { encodeAck } from '../wire/ack.ts';
 import { readFrame } from '../wire/frame.ts';
@@ -24,11 +24,13 @@ export type CallerIdentity = Pick<Sender, 'id' | 'bootId'>;
 
 /** The interface between the replication routes and the node. The driver implements it. */
 export interface ReplicationPort {
-  readonly core: { readonly secondary: Secondary };
+  readonly core: { readonly secondary: Secondary; readonly memberList: MemberList | null };
   /** Aborts when the node stops. */
   readonly stopping: AbortSignal;
   /** @param from the URL of the sending node; null if it sent no port */
   heartbeat(request: HeartbeatRequest | null, from: string | null): HeartbeatResponse | Rejection;
+  /** Called with the id or the host of a node whose heartbeat was rejected because it is too old. */
+  recordOldSender(name: string): void;
   /**
    * Checks whether the caller belongs to another cluster. Returns null if it certainly does not,
    * and otherwise a promise of the rejection, or of null if the caller is accepted.
@@ -123,8 +125,8 @@ class IncomingStream {
       this.#reject(toHttpProblem(reply));
       return;
     }
-    const headers = { 'Content-Type': 'application/x-ndjson', 'Cache-Control': STREAMED };
-    if (!res.headersSent) res.writeHead(200, headers);
+    const headers = ['Content-Type', 'application/x-ndjson', 'Cache-Control', STREAMED];
+    if (!res.headersSent) writeHead(res, 200, headers);
     res.write(encodeAck(reply.ack));
     if (this.#pending === 0 && this.#deferred !== null) this.#reject(this.#deferred);
     else if (this.#pending === 0 && this.#isComplete) res.end();

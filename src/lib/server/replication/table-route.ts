@@ -26,7 +26,7 @@ export async function fetchTable(
 ): Promise<TableSnapshot | string> {
   try {
     const ms = Math.max(timeoutMs, TIMEOUT_MS_MIN);
-    const body = await requestPeer(
+    const { body } = await requestPeer(
       `${url}/replicate/consumers`,
       caller,
       ms,

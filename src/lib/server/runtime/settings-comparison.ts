@@ -55,7 +55,7 @@ export class SettingsComparison {
     return Object.fromEntries(names.map((name) => [name, this.#show(name)]));
   }
 
-  /** Records the response to a heartbeat with settings. An older version reports no differences. */
+  /** Records the response to a heartbeat with settings. */
   record(id: string, { bootId, differentSettings = {} }: HeartbeatResponse): void {
     this.#responses.set(id, { bootId, different: differentSettings });
   }

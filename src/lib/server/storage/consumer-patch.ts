@@ -26,6 +26,10 @@ export function buildPatchBase(crc: number, { consumers }: TableSnapshot): Patch
   return { crc, definitions: new Map(pairs) };
 }
 
+/**
+ * Compares definitions as JSON, so both sides need the complete settings of `pickDefinition`. Otherwise every
+ * consumer of a file with omitted settings would count as changed, and the patch would not fit on a full disk.
+ */
 export function buildPatch(base: PatchBase, table: TableSnapshot): ConsumerPatch {
   const isUnchanged = (row: StoredDefinition) =>
     JSON.stringify(base.definitions.get(row.id)) === JSON.stringify(pickDefinition(row));

@@ -12,8 +12,7 @@ export const PARTITION_MS_MAX = 3_600_000;
 /** All faults of a node: those of its frames, and the partition. */
 export interface NodeFaults extends Faults {
   /**
-   * For how much longer the node exchanges nothing with other nodes, in ms. A response omits 0,
-   * because older nodes reject unknown fields.
+   * For how much longer the node exchanges nothing with other nodes, in ms. A response omits 0.
    */
   readonly partitionMs?: number;
 }

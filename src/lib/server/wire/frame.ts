@@ -66,8 +66,7 @@ export function encodeFrame(
     completeFrom,
     committed,
     ...startJson(frame.log),
-    // An older node ignores unknown fields, and would acknowledge the entries without their tags.
-    // Without `from`, it rejects the frame.
+    // A frame with tags has `taggedFrom` instead of `from`. 0.11.0 requires that form.
     from: tags.length === 0 ? from : undefined,
     taggedFrom: tags.length === 0 ? undefined : from,
     ...(epochs === null ? {} : epochsJson(epochs, part)),

@@ -203,7 +203,7 @@ describe('appends on a bulk stream', () => {
     );
   });
 
-  it('get 400 or 413 for the whole request if the first line is invalid, so that older versions fall back', async (t) => {
+  it('get 400 or 413 for the whole request if the first line is invalid', async (t) => {
     const { pass: postLines } = await masterOf(t);
     const older = { at: 0, headers: { 'idempotency-key': '"k"' }, body: { message: 'a', w: 1 } };
     const unkeyed = { messages: ['a'] };

@@ -57,7 +57,7 @@ describe('heartbeatHeaders', () => {
       ofBirth,
     ],
     [
-      'a fixed master of an older version',
+      'a fixed master without its optional headers',
       { ...prepare, fixedMaster: { id: 'm', secondaries: 'list' } },
       { ...HEADERS, 'master-id': 'm', 'master-secondaries': 'list' },
     ],

@@ -50,7 +50,7 @@ function encodeLine(consumers: TableSnapshot): Buffer {
 }
 
 describe('the consumer table as bytes', () => {
-  it('is the JSON that older versions write and read', () => {
+  it('is the JSON of the table', () => {
     for (const table of [0, 1, 3].map((count) => tableWith(count))) {
       const json = JSON.stringify(table);
       const texts = [

@@ -128,14 +128,14 @@ describe('a frame', () => {
     return Buffer.concat(encodeFrame({ ...frame, log, from, to }));
   };
 
-  it('has equal tags of consecutive entries once, and no `from`, so that older nodes reject it', () => {
+  it('has equal tags of consecutive entries once, and `taggedFrom` instead of `from`', () => {
     const { from, taggedFrom, tags } = JSON.parse(`${lineOf(1, 5)}`);
     assert.deepEqual([from, taggedFrom, tags], [undefined, 1, { 2: 'a,é', 4: '', 5: 'b' }]);
     const frame = readFrame(lineOf(3, 5));
     assert.deepEqual([frame.from, frame.messages.tags], [3, ['a,é', '', 'b']]);
   });
 
-  it('without tags stays readable for older nodes', () => {
+  it('without tags has `from`', () => {
     const { from, taggedFrom, tags } = JSON.parse(`${lineOf(4, 4)}`);
     assert.deepEqual([from, taggedFrom, tags], [4, undefined, undefined]);
   });

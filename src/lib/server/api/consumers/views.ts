@@ -34,7 +34,11 @@ import { AgeIndex } from '../../core/log/age-index.ts';
 import { unlessDamaged } from '../../core/log/cold-log.ts';
 import type { Node } from '../../core/node.ts';
 import { KEEP_ALL } from '../../core/retention.ts';
-import type { HeaderList, RequestContext } from '../../http/inbound/request-context.ts';
+import {
+  type HeaderList,
+  type RequestContext,
+  writeHead,
+} from '../../http/inbound/request-context.ts';
 import { toHttpProblem } from '../../http/rejections.ts';
 import { yieldToOthers } from '../read/read-queue.ts';
 import { ResponseWriter } from '../read/response-writer.ts';
@@ -285,7 +289,7 @@ export class ConsumerViews {
       await turns.run(fillChunk);
       if (res.destroyed) return;
       if (items.length === 0) break;
-      if (!res.headersSent) res.writeHead(200, [...JSON_HEADERS, ...headers]);
+      if (!res.headersSent) writeHead(res, 200, [...JSON_HEADERS, ...headers]);
       await writer.flush();
       await yieldToOthers();
     }

@@ -7,7 +7,7 @@ import type { ServerResponse } from 'node:http';
 import { HttpProblem } from '../../../protocol/problems.ts';
 import type { TagFilter } from '../../../protocol/tags/tags.ts';
 import type { Log } from '../../core/log/log.ts';
-import type { RequestContext } from '../../http/inbound/request-context.ts';
+import { type RequestContext, writeHead } from '../../http/inbound/request-context.ts';
 import type { LogView } from '../ports.ts';
 import { createListFormat, LIST_END, LIST_START, MatchEncoder } from './encoders.ts';
 import { READ_CHUNK_BYTES, SEARCH_ATTEMPTS_MAX } from './limits.ts';
@@ -95,7 +95,7 @@ async function trySendPage(
     writer.addText(closing);
     headers.push('Content-Length', String(writer.countBytes()));
   }
-  res.writeHead(200, headers);
+  writeHead(res, 200, headers);
   if (hasAllMatches || req.method === 'HEAD') {
     await writer.end();
     return true;

@@ -8,7 +8,11 @@ import type { ServerResponse } from 'node:http';
 import { type ReadConcern, visibleLengthFor } from '../../../protocol/reads/read-concern.ts';
 import type { Log } from '../../core/log/log.ts';
 import { matchesEtag, requireConditions } from '../../http/headers.ts';
-import type { HeaderList, RequestContext } from '../../http/inbound/request-context.ts';
+import {
+  type HeaderList,
+  type RequestContext,
+  writeHead,
+} from '../../http/inbound/request-context.ts';
 import { responseAllowance } from '../../http/memory-budget.ts';
 import { formatPosition } from '../../wire/event-id.ts';
 import type { LogView } from '../ports.ts';
@@ -104,7 +108,7 @@ export function checkPageConditions(
   requireConditions(req, [etag]);
   if (!matchesEtag(req.headers['if-none-match'], etag))
     return ['Content-Type', mediaType, ...headers];
-  res.writeHead(304, headers).end();
+  writeHead(res, 304, headers).end();
   return null;
 }
 
@@ -137,7 +141,7 @@ export async function sendPage(
     const length = LIST_START.length + log.sliceBytes(range.from, range.to) + LIST_END.length;
     headers.push('Content-Length', String(length));
   } else headers.push('Log-Last-Seq', String(range.from <= range.to ? range.to : 0));
-  res.writeHead(200, headers);
+  writeHead(res, 200, headers);
   if (req.method === 'HEAD') res.end();
   else if (isList) await sendList(res, log, range);
   else await sendLines(res, log, range);

@@ -15,6 +15,7 @@ import {
   type HeaderList,
   type RequestContext,
   STREAMED,
+  writeHead,
 } from '../../http/inbound/request-context.ts';
 import { buildEventId, formatPosition, ID_DIGESTS, parseEventId } from '../../wire/event-id.ts';
 import type { LogView, NodePort } from '../ports.ts';
@@ -324,7 +325,7 @@ function formatResetEvent(view: LogView, { from, reason }: Reset): string {
 /** Sends the headers of an event stream. Returns false for HEAD, whose response ends there. */
 export function startEventStream({ req, res }: RequestContext, headers: HeaderList = []): boolean {
   const fixed = ['Content-Type', 'text/event-stream', 'Cache-Control', STREAMED];
-  res.writeHead(200, [...fixed, 'X-Accel-Buffering', 'no', ...headers]);
+  writeHead(res, 200, [...fixed, 'X-Accel-Buffering', 'no', ...headers]);
   if (req.method === 'HEAD') {
     res.end();
     return false;

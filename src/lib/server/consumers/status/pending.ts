@@ -123,7 +123,7 @@ export function describeOpen(message: OpenMessage, time: number): Pending {
   // The id of its next delivery, because a late ack of the last one is reported as expired.
   const ready = { seq, state: 'ready', attempt, serial: serial + 1 } as const;
   if (status !== DELAYED) return ready;
-  // An older master has stored no due time.
+  // A stored table may lack the due time.
   if (dueAt === 0) return { ...ready, state: 'retrying', error };
   const isSnoozed = dueAt === snoozedUntil;
   const delayed = isSnoozed ? ready : { ...ready, error };

@@ -83,8 +83,8 @@ export class Membership {
   }
 
   /**
-   * The id of this node's disk. A disk that was complete at bootstrap, or became complete under a
-   * master of a version without member lists, has the id of its initial slot (`firstDisk`).
+   * The id of this node's disk. A disk that was complete at bootstrap, or was stored
+   * as complete before it had a member list, has the id of its initial slot (`firstDisk`).
    */
   get disk(): string {
     const { id, bootId } = this.#self;
@@ -145,7 +145,7 @@ export class Membership {
     return { sender: { ...this.#self, members: this.digest }, list: this.#list };
   }
 
-  /** The digest by which versions without member lists compare their membership. */
+  /** The digest by which members compare their `MEMBERS` until the log is created. */
   get digest(): string {
     return hasFirstDisks(this.#list) ? this.#config.membersDigest : 'changed';
   }
@@ -191,7 +191,7 @@ export class Membership {
   /**
    * Returns a `members-mismatch` rejection for a heartbeat, poll or prepare, or null to accept it.
    * A sender is rejected if it was configured with other members and no master has written an
-   * authoritative list yet, or if it does not support member lists and the membership has changed.
+   * authoritative list yet, or if it sends no list and the membership has changed.
    */
   checkSender({ sender, prepare, list }: HeartbeatRequest): Rejection | null {
     const ours = this.digest;

@@ -111,7 +111,7 @@ export function joinMessages(parts: readonly PackedMessages[]): PackedMessages {
   };
 }
 
-export function hasTags({ tags }: PackedMessages): boolean {
+function hasTags({ tags }: PackedMessages): boolean {
   return tags?.some((one) => one !== '') ?? false;
 }
 

@@ -242,7 +242,7 @@ export class Recovery {
 
   /**
    * Readdresses a fetched frame to the local applier. A frame without a writer gets this
-   * candidate's ballot, because its source may not support promises.
+   * candidate's ballot.
    */
   #toLocalFrame({ bootId: _, ...frame }: Frame): Frame {
     const { epoch, writer } = this.#prepare as Prepare;

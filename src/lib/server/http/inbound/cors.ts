@@ -1,11 +1,12 @@
 /** CORS: lets a web page of another origin send requests to this node and read the responses. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { writeHead } from './request-context.ts';
 
 export const METHODS = 'GET, HEAD, POST, PUT, DELETE';
 const REQUEST_HEADERS =
   'Authorization, Content-Type, Idempotency-Key, Log-After-Key, Log-Id, Prefer, If-Match, If-None-Match, Last-Event-ID, Traceparent, X-Request-Id, Accept';
 const EXPOSED_HEADERS =
-  'Log-Id, Log-Committed, Log-Start, Log-Length, Log-Epoch, Log-Position, Log-Last-Seq, Log-Mismatch, ETag, Location, Retry-After, X-Request-Id, Preference-Applied, Allow, Node-Features, Node-Time, Log-Size, Log-Size-Limit, Disk-Free, Disk-Size';
+  'Log-Id, Log-Committed, Log-Start, Log-Length, Log-Epoch, Log-Position, Log-Last-Seq, Log-Mismatch, ETag, Location, Retry-After, X-Request-Id, Preference-Applied, Allow, Node-Protocol, Node-Features, Node-Time, Log-Size, Log-Size-Limit, Disk-Free, Disk-Size';
 /**
  * How long a browser may cache a preflight result, in seconds. Limited, because the membership can
  * change.
@@ -39,5 +40,5 @@ export function sendPreflight(res: ServerResponse, headers: string): void {
   res.setHeader('Access-Control-Allow-Methods', METHODS);
   res.setHeader('Access-Control-Allow-Headers', headers);
   res.setHeader('Access-Control-Max-Age', PREFLIGHT_MAX_AGE_S);
-  res.writeHead(204).end();
+  writeHead(res, 204).end();
 }

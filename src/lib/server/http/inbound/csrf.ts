@@ -21,7 +21,7 @@ const LOCAL_SUFFIXES = [
 ];
 
 /**
- * Marks a request as a program's, for nodes of every release. A page cannot set this header, and a
+ * Marks a request as a program's. A page cannot set this header, and a
  * browser sends it only together with `Sec-Fetch-Site`. The `fetch` of Node 20 always adds it, but
  * that of Node 26 only over HTTPS and to loopback.
  */

@@ -68,9 +68,7 @@ export function requireTime(
     parsed === null
       ? 'must be a time, such as 2026-12-24T18:00:00Z, 10m, 1h or seconds since 1970'
       : `must include a time zone; in UTC it would be ${new Date(parsed.time).toISOString()}`;
-  // The openapi.yaml of early builds of 0.1.0 forbids additional fields in `bad-range`.
   const fields = problem === 'bad-request' ? { invalidTime: name } : {};
-  // The web UI of 0.4.0 and 0.5.0 matches "'since' must".
   throw new HttpProblem(problem, `'${name}' ${detail}`, fields);
 }
 

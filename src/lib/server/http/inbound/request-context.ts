@@ -1,5 +1,6 @@
 /** The state of one request, and helpers that send its response. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { NODE_PROTOCOL } from '../../../protocol/cluster/node-protocol.ts';
 import { BUFFER_FREE_BYTES } from '../../../protocol/encoding/byte-buffer.ts';
 import { HttpProblem } from '../../../protocol/problems.ts';
 import { DamagedError } from '../../core/log/cold-log.ts';
@@ -54,7 +55,7 @@ export class RequestContext implements Origin {
    * Whether another request is pipelined behind this one, so that the connection must stay open.
    */
   hasPipelinedNext = false;
-  /** If set, `bad-request` announces them, so that a client can recognize a node that is too old. */
+  /** If set, a `bad-request` lists them. */
   features: readonly string[] | undefined;
   readonly #logger: RequestLog;
   #requestId: string | null = null;
@@ -228,7 +229,19 @@ export function writeCompleteHead(
   if (isRead && !headers.some((name) => /^cache-control$/i.test(name)))
     headers.push('Cache-Control', 'no-store');
   headers.push('Content-Length', String(bytes));
-  res.writeHead(status, headers);
+  writeHead(res, status, headers);
+}
+
+/**
+ * Writes the headers of any response, and adds `Node-Protocol`. `setHeader` would be simpler, but then Node copies
+ * all headers of each response into a map.
+ */
+export function writeHead(
+  res: ServerResponse,
+  status: number,
+  headers: Readonly<HeaderList> = [],
+): ServerResponse {
+  return res.writeHead(status, [...headers, 'Node-Protocol', NODE_PROTOCOL]);
 }
 
 /**

@@ -6,6 +6,7 @@
 import http from 'node:http';
 import https from 'node:https';
 import type { Socket } from 'node:net';
+import { NODE_PROTOCOL } from '../../../protocol/cluster/node-protocol.ts';
 import { HttpProblem } from '../../../protocol/problems.ts';
 import { hasBearerToken, preferredType, requireConditions } from '../headers.ts';
 import {
@@ -382,7 +383,6 @@ function isGrantedToLesserToken(
   if (!mayAppend && (readToken === null || !hasBearerToken(req, readToken))) return false;
   if (method === 'GET' || (mayAppend && grantedTo === 'append')) return true;
   const needed = grantedTo === 'append' ? 'APPEND_TOKEN or API_TOKEN' : 'API_TOKEN';
-  // The web UI of 0.4.0 and 0.5.0 matches "got APPEND_TOKEN".
   const detail = `this request needs ${needed}; got ${mayAppend ? 'APPEND_TOKEN' : 'READ_TOKEN'}`;
   throw new HttpProblem('forbidden', detail);
 }
@@ -403,6 +403,7 @@ function sendRawProblem(problem: HttpProblem, socket: Socket): void {
     ...problem.allHeaders(requestId),
     'Content-Length': String(Buffer.byteLength(body)),
     Connection: 'close',
+    'Node-Protocol': NODE_PROTOCOL,
   });
   const lines = headers.map(([name, value]) => `${name}: ${value}\r\n`).join('');
   const reason = http.STATUS_CODES[problem.status];

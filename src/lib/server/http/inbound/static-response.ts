@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { matchesEtag, requireConditions } from '../headers.ts';
-import { type HeaderList, type RequestContext, send } from './request-context.ts';
+import { type HeaderList, type RequestContext, send, writeHead } from './request-context.ts';
 import { type Route, route } from './server.ts';
 
 /**
@@ -26,7 +26,7 @@ export function staticRoute(
     const etag = `"${digest([textDigest, ...headers].join('\n'), 'base64url')}"`;
     const commonHeaders = [...headers, 'Cache-Control', 'no-cache', 'ETag', etag];
     requireConditions(req, [etag]);
-    if (matchesEtag(req.headers['if-none-match'], etag)) res.writeHead(304, commonHeaders).end();
+    if (matchesEtag(req.headers['if-none-match'], etag)) writeHead(res, 304, commonHeaders).end();
     else send(res, 200, text, ['Content-Type', contentType, ...commonHeaders]);
   };
   const mediaType = contentType.replace(/;.*/, '');

@@ -43,7 +43,6 @@ export class AppendLogger {
     const { acked, pending } = master.holders(seq + count - 1);
     const seqs = count === 1 ? { seq } : { seq, count };
     const fields = { ...seqs, w, acked, pending, waitedMs: Math.round(afterMs) };
-    // Users search their logs for the released spelling.
     const reason = end === 'timeout' ? 'time-is-up' : end;
     if (end === 'acked') this.#logger.log(level, 'write-concern-reached', fields);
     else this.#logger.log(level, 'write-concern-not-reached', { ...fields, reason });

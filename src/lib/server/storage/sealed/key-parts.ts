@@ -31,7 +31,8 @@ export const NO_COUNTER = -1;
 /** The length of a UUID before its last 8 hex digits, which are its counter. */
 const UUID_PREFIX = 28;
 /**
- * The client of version 0.1.0 generates keys with a prefix of this length and a counter in base 36.
+ * The keys of results have a prefix of this length and a counter in base 36; see `idempotency-keys.ts`. Stored
+ * indexes have ranges of such keys, so with another length lookups would miss.
  */
 const SHORT_PREFIX = 12;
 /** The longest such key. A counter of six digits is below 2^32. */

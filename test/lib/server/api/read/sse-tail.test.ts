@@ -114,7 +114,7 @@ describe('the first events of a tail', () => {
     });
   }
 
-  it('include the id of the start position in the first block, where older clients expect it', async (t) => {
+  it('include the id of the start position in the first block', async (t) => {
     const [block = ''] = await firstBlocks(await serveTimed(t), '?last=2');
     assert.match(block, /^id: 1-\S+\nid: 2-\S+\ndata: .*$/);
   });
