@@ -8,7 +8,7 @@ import { installLibraries } from './peers/libraries.ts';
 import { findPeers } from './peers/peers.ts';
 import { textTable } from './report/table.ts';
 import { describeMachine, type ScenarioResult, saveResults } from './results.ts';
-import { REMOVED, SCENARIOS } from './scenarios/all.ts';
+import { SCENARIOS } from './scenarios/all.ts';
 import type { Scenario } from './scenarios/scenario.ts';
 import { settings } from './settings.ts';
 
@@ -16,20 +16,16 @@ function print(text = ''): void {
   process.stdout.write(`${text}\n`);
 }
 
-const known = [...SCENARIOS.map(({ name }) => name), ...REMOVED];
+const known = SCENARIOS.map(({ name }) => name);
 const unknown = settings.only.filter((name) => !known.includes(name));
 if (unknown.length > 0) {
   print(`unknown scenario: ${unknown.join(', ')}; available scenarios:`);
   for (const { name, shows } of SCENARIOS) print(`  ${name.padEnd(14)} ${shows}`);
   process.exit(1);
 }
-for (const name of settings.only)
-  if (REMOVED.includes(name)) print(`skipping ${name}: this scenario has been removed`);
-if (process.env.BEFORE_TAGS) print('ignoring BEFORE_TAGS: tags no longer measures another commit');
 const chosen = SCENARIOS.filter(
   ({ name }) => settings.only.length === 0 || settings.only.includes(name),
 );
-if (chosen.length === 0) process.exit(0);
 const machine = describeMachine();
 const peers = preparePeers();
 const libraries = Object.keys(peers).length > 0 ? installLibraries() : {};

@@ -33,7 +33,7 @@ export interface Results {
   readonly isQuick: boolean;
   /** The peers' versions, by name. */
   readonly peers: Readonly<Record<string, string>>;
-  /** The versions of the peers' client libraries. Older results lack them. */
+  /** The versions of the peers' client libraries. */
   readonly libraries?: Readonly<Record<string, string>>;
   readonly scenarios: readonly ScenarioResult[];
 }

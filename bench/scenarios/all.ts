@@ -85,6 +85,3 @@ export const SCENARIOS: readonly Scenario[] = [
   testServer,
   backup,
 ];
-
-/** Scenarios of earlier releases. `ONLY` still accepts their names. */
-export const REMOVED = ['followers', 'front-ends', 'keys', 'members', 'readers', 'return'];

@@ -12,12 +12,6 @@ function runOnly(names: string) {
   return spawnSync(command, args, { encoding: 'utf8', env: { ...process.env, ONLY: names } });
 }
 
-test('a removed scenario is skipped with a note, and the exit code is 0', () => {
-  const { status, stdout } = runOnly('front-ends');
-  assert.match(stdout, /skipping front-ends: this scenario has been removed/);
-  assert.equal(status, 0);
-});
-
 test('an unknown scenario exits with 1, and lists the scenarios that the pages show, once each', () => {
   const { status, stdout } = runOnly('unknown');
   const listed = stdout.match(/(?<=^ {2})\S+/gm) ?? [];
