@@ -186,7 +186,7 @@ describe("the relay's row", { skip: skipWithoutPostgres, concurrency: 2 }, () =>
     assert.deepEqual(await rig.relayAll(), ['pending']);
   });
 
-  test('the upgrade steps find and resend a row that 0.6.0 has skipped', async (t) => {
+  test('the steps for earlier data find and resend a row that 0.6.0 has skipped', async (t) => {
     const rig = await OutboxRig.start(t, postgres.url, { table: 'outbox' });
     await rig.relayAll(['a', '\ud800', 'b']);
     await rig.pool.query(
@@ -194,9 +194,7 @@ describe("the relay's row", { skip: skipWithoutPostgres, concurrency: 2 }, () =>
     );
     await addClaimed(rig, 'claimed');
     const [find = '', resend = ''] =
-      textOf('docs/operate/upgrading-older-releases.md').match(
-        /(SELECT|UPDATE) .*outbox_relay\);/g,
-      ) ?? [];
+      textOf('docs/operate/earlier-data.md').match(/(SELECT|UPDATE) .*outbox_relay\);/g) ?? [];
     assert.deepEqual(
       (await rig.pool.query(find)).rows.map(({ body }) => body),
       ['{"messages":["skipped"]}'],

@@ -10,15 +10,11 @@ import {
   fakeNode,
   type Handler,
   inTurn,
-  json,
-  problem,
-  RECEIPT,
   RecordedTail,
   rejectWith,
   seqsOf,
   validateResponses,
 } from '../../harness/sdk/client/support.ts';
-import { serve } from '../../harness/server/replication/serve.ts';
 import { startProxy } from '../../harness/support/http/http-proxy.ts';
 import { startCluster, startMaster } from '../../harness/support/nodes/local.ts';
 import { range } from '../../harness/support/range.ts';
@@ -195,39 +191,17 @@ describe('an append with tags', () => {
     assert.deepEqual(seen, []);
   });
 
-  for (const [status, name] of [
-    [400, 'bad-request'],
-    [409, 'old-member'],
-  ] as const) {
-    it(`fails alone if a node rejects every request with tags with ${status} ${name}`, async (t) => {
-      const paths: string[] = [];
-      const stored: string[] = [];
-      const url = await serve(t, async (req, res) => {
-        let text = '';
-        for await (const chunk of req) text += chunk;
-        paths.push(`${req.url}`);
-        const lines = text
-          .trim()
-          .split('\n')
-          .map((line) => JSON.parse(line));
-        if (lines.some(({ tags, unless }) => tags ?? unless))
-          return json(res, status, problem(status, name));
-        const keys = lines.flatMap(
-          (line) => line.keys ?? [JSON.parse(`${req.headers['idempotency-key']}`)],
-        );
-        if (!stored.includes(keys[0])) stored.push(...keys);
-        const [body, count] = [{ ...RECEIPT, seq: stored.indexOf(keys[0]) + 1 }, keys.length];
-        if (req.url === '/messages') return json(res, 201, body);
-        res.writeHead(200, { 'content-type': 'application/x-ndjson' });
-        res.end(`${JSON.stringify({ at: 0, count, status: 201, body })}\n`);
-      });
-      const client = clientOf([{ url }]);
-      const calls = [{}, { tags: ['a'] }, { unless: {} }, {}, {}];
-      const outcomes = await outcomesOf(calls.map((options) => client.append('m', options)));
-      assert.deepEqual(outcomes, [1, name, name, 2, 3]);
-      assert.equal(paths.at(-1), '/appends', 'plain appends still share a request');
-    });
-  }
+  it('shares a line with plain appends, which get no tags and no condition', async (t) => {
+    const { client } = await startWithOrders(t);
+    const calls = [{}, { tags: ['a'] }, {}, { unless: { tags: ['a'] } }, {}];
+    const outcomes = await outcomesOf(calls.map((options) => client.append('m', options)));
+    assert.deepEqual(outcomes, [6, 7, 8, 'conflict', 9]);
+    const entries = await collected(client.readAll({ from: 6, afterMyWrites: true }));
+    assert.deepEqual(
+      entries.map(({ tags }) => tags),
+      [undefined, ['a'], undefined, undefined],
+    );
+  });
 });
 
 describe('a ConflictError', () => {
@@ -318,18 +292,6 @@ describe('a read with a filter', () => {
     await assert.rejects(collected(descending.client.readAll({ tags: ['a'] })), /at least 5/);
     const lacking = await fakeNode(t, (res) => res.writeHead(200, POSITION).end());
     await assert.rejects(collected(lacking.client.readAll({ tags: ['a'] })), /lacks Log-Position/);
-  });
-
-  it('skips a node that rejects filters, and throws its 400 if there is no other', async (t) => {
-    const { master } = await startWithOrders(t);
-    const old = await fakeNode(t, rejectWith(400, 'bad-request'));
-    const options = { tags: ['paid'] };
-    assert.equal((await clientOf([old, master]).read(options)).messages.length, 2);
-    assert.deepEqual(seqsOf(await collected(clientOf([old, master]).readAll(options))), [3, 4]);
-    const tail = await new RecordedTail(t, clientOf([old, master]), options).until(2);
-    assert.deepEqual(tail.seqs, [3, 4]);
-    await assert.rejects(old.client.read(options), { problem: 'bad-request' });
-    await assert.rejects(old.client.tail(options).next(), { problem: 'bad-request' });
   });
 });
 

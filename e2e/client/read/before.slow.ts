@@ -7,7 +7,6 @@ import {
   clientOf,
   collected,
   fakeNode,
-  rejectWith,
   seqsOf,
   validateResponses,
 } from '../../../harness/sdk/client/support.ts';
@@ -106,13 +105,6 @@ describe('a read with `before`', () => {
     });
     const entries = await collected(proxy.client.readAll({ last: 3, before: 5 }));
     assert.deepEqual([seqsOf(entries), proxy.seen.length], [[2, 3, 4], 2]);
-  });
-
-  it("throws an older node's 400, and does not read without the bound", async (t) => {
-    const detail = "unknown query parameter 'before'";
-    const node = await fakeNode(t, rejectWith(400, 'bad-request', { detail }));
-    await assert.rejects(node.client.readAll({ before: 3 }).next(), { status: 400, detail });
-    assert.equal(node.seen.length, 1);
   });
 
   it('works for typed events', async (t) => {

@@ -10,14 +10,12 @@ import {
   newBackupPath,
   runRestore,
 } from '../../../harness/backup/support.ts';
-import { missingHistory } from '../../../harness/releases/history.ts';
 import { clientOf, collected } from '../../../harness/sdk/client/support.ts';
 import { checkHistory } from '../../../harness/sdk/entities/model/check-history.ts';
 import type { Call, Change } from '../../../harness/sdk/entities/model/model.ts';
 import { isInDepth } from '../../../harness/support/depth.ts';
 import { setFaults } from '../../../harness/support/http/client.ts';
 import { type Members, startMembers } from '../../../harness/support/nodes/local.ts';
-import { OldRelease } from '../../../harness/support/nodes/old-release.ts';
 import { SHORT_ELECTION_TIMEOUT } from '../../../harness/support/nodes/timeouts.ts';
 import { range } from '../../../harness/support/range.ts';
 import { waitFor } from '../../../harness/support/wait.ts';
@@ -37,24 +35,6 @@ describe('random calls under faults match a sequential model', () => {
       await runScenario(t, seed, await startMembers(t, 3, SHORT_ELECTION_TIMEOUT));
     });
   }
-  for (const seed of isInDepth ? SEEDS.slice(0, 2) : []) {
-    it(`with seed ${seed}, on nodes of 0.8.0`, { skip: missingHistory }, async (t) => {
-      const runtime = await OldRelease.of(t, '0.8.0');
-      await runScenario(t, seed, await startMembers(t, 3, SHORT_ELECTION_TIMEOUT, { runtime }));
-    });
-  }
-});
-
-it('random calls at a master of 0.8.0 match a sequential model', {
-  skip: missingHistory,
-}, async (t) => {
-  const master = await (await OldRelease.of(t, '0.8.0')).starters.startRecovered(t, []);
-  const connect = () => clientOf([master], { signal: t.signal });
-  const workload = new Workload(1);
-  await workload.run([openClient(connect()), openClient(connect(), 2)], () =>
-    waitFor('the calls', () => workload.calls.length >= 2 * CALLS_PER_STEP),
-  );
-  checkHistory(await readLog(connect()), workload.calls);
 });
 
 /** An odd seed restores by copying, which keeps the log id. */

@@ -66,7 +66,7 @@ it('rejects with 401 without a token', async (t) => {
 it('retries an append after a temporary error, and rejects with a permanent one', async (t) => {
   const { log } = await setUpClock(t, timeAt('01:00'));
   await appendTick(log, timeAt('00:00'));
-  const problems = [408, 409, 421, 429, 502, 403].map((status) => new ProblemError(status, '', ''));
+  const problems = [408, 421, 429, 502, 403].map((status) => new ProblemError(status, '', ''));
   const errors = [new NoAnswerError(), ...problems];
   const failing = replaceMethods(log, { append: () => Promise.reject(errors.shift()) });
   const options = { ...HOURLY, signal: t.signal, onWarning() {} };

@@ -1,9 +1,8 @@
 /** How every kind of worker handles delays, snoozes and permanent failures. */
 import assert from 'node:assert/strict';
-import { startOlderProxy } from '../../../harness/sdk/workers/older-proxy.ts';
 import { waitFor } from '../../../harness/support/wait.ts';
 import { JOBS } from './fixture.ts';
-import { countMatches, type Scenario } from './scenarios.ts';
+import type { Scenario } from './scenarios.ts';
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
@@ -46,18 +45,4 @@ export const DELAY_SCENARIOS: readonly Scenario[] = [
       assert.match((await f.client.deadLetters(JOBS))[0]?.error ?? '', /no such user/);
     },
   },
-  ...(['master', 'member'] as const).map(
-    (older): Scenario => ({
-      name: `sends ordinary nacks and warns once if an older ${older} rejects snooze and permanent`,
-      settings: { retryMs: HOUR_MS },
-      messages: ['succeed', `snooze ${2 * DAY_MS}`, 'fail-permanently', 'succeed'],
-      async run(f) {
-        const proxy = await startOlderProxy(f.t, f.url, older);
-        const worker = f.start({}, proxy.url);
-        await f.waitForStatus({ acked: 2, delayed: 2, inFlight: 0, dead: 0 });
-        assert.equal(countMatches(await f.stop(worker), /^.*upgrade.*$/m), 1, worker.errors);
-        assert.deepEqual(proxy.nacks.map(({ retryMs }) => retryMs).sort(), [DAY_MS, undefined]);
-      },
-    }),
-  ),
 ];

@@ -1,7 +1,6 @@
 /** The outbox's guarantees under all faults. `SEED=7` selects one history instead of five. */
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
-import { missingHistory } from '../../../harness/releases/history.ts';
 import { decideFates } from '../../../harness/sdk/postgres/outbox-history/checks.ts';
 import * as faults from '../../../harness/sdk/postgres/outbox-history/faults.ts';
 import {
@@ -41,14 +40,6 @@ for (const seed of seeds) {
     );
   });
 }
-
-// Without stale SELECTs, with which that relay skips rows.
-it('does the same beside a relay of 0.6.0', { skip: skip || missingHistory }, async (t) => {
-  checkOutcome(
-    t,
-    await History.run(t, firstSeed, planFaults(new Dice(firstSeed)), { release: '0.6.0' }),
-  );
-});
 
 function checkOutcome(t: TestContext, { violations, calls, logs, applications }: Outcome): void {
   assert.deepEqual(violations.slice(0, 10), []);

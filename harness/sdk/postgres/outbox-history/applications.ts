@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { type BuildOptions, build, type Plugin } from 'esbuild';
-import { releasedFolder } from '../../../releases/history.ts';
 import { options } from '../../../support/bundle.mjs';
 import { newDirectory } from '../../../support/directory.ts';
 import { inherited } from '../../../support/runtime.ts';
@@ -31,18 +30,9 @@ export function applyEdits(edits: readonly Edit[]): Map<string, string> {
   return sources;
 }
 
-/** Bundles the application with an edited copy of the outbox, or with that of a release. Returns the path of the bundle. */
-export async function buildApplication(
-  t: TestContext,
-  edits: readonly Edit[],
-  release?: string,
-): Promise<string> {
+/** Bundles the application with an edited copy of the outbox. Returns the path of the bundle. */
+export async function buildApplication(t: TestContext, edits: readonly Edit[]): Promise<string> {
   const sources = applyEdits(edits);
-  if (release !== undefined) {
-    const folder = releasedFolder(t, release, 'package.json', 'src');
-    for (const entry of ['src/client.ts', 'src/postgres.ts'])
-      sources.set(join(ROOT, entry), `export * from ${JSON.stringify(join(folder, entry))};`);
-  }
   const edited: Plugin = {
     name: 'edited',
     setup: ({ onLoad }) =>
@@ -67,7 +57,6 @@ export async function buildApplication(
 
 export class Application {
   readonly id: string;
-  readonly bundle: string;
   readonly reports: Report[] = [];
   readonly #child: ChildProcess;
   readonly #exit: Promise<unknown>;
@@ -76,7 +65,6 @@ export class Application {
 
   constructor(t: TestContext, bundle: string, setup: Setup) {
     this.id = setup.id;
-    this.bundle = bundle;
     this.#child = fork(bundle, [JSON.stringify(setup)], {
       env: { ...inherited(), NODE_V8_COVERAGE: '' },
       execArgv: [],

@@ -16,8 +16,6 @@ export type Fault = (history: History) => Promise<void>;
 
 interface Variant {
   readonly edits?: readonly Edit[];
-  /** One of the two applications runs this commit. */
-  readonly release?: string;
 }
 
 export interface Outcome {
@@ -39,6 +37,7 @@ export class History {
   readonly dice: Dice;
   readonly postgres: Postgres;
   readonly #t: TestContext;
+  readonly #bundle: string;
   readonly #cluster: Members;
   readonly #pool: pg.Pool;
   /** All that have run; `#running` has the two current ones. */
@@ -53,19 +52,25 @@ export class History {
     t: TestContext,
     seed: number,
     faults: readonly Fault[],
-    { edits = [], release }: Variant = {},
+    { edits = [] }: Variant = {},
   ): Promise<Outcome> {
     const [postgres, [cluster], bundle] = await Promise.all([
       startPostgres(t),
       processes.startElected(t),
       buildApplication(t, edits),
     ]);
-    const second = release === undefined ? bundle : await buildApplication(t, [], release);
-    return new History(t, seed, postgres, cluster).#run([bundle, second], faults);
+    return new History(t, seed, postgres, cluster, bundle).#run(faults);
   }
 
-  private constructor(t: TestContext, seed: number, postgres: Postgres, cluster: Members) {
+  private constructor(
+    t: TestContext,
+    seed: number,
+    postgres: Postgres,
+    cluster: Members,
+    bundle: string,
+  ) {
     this.#t = t;
+    this.#bundle = bundle;
     this.dice = new Dice(seed);
     this.postgres = postgres;
     this.#cluster = cluster;
@@ -73,9 +78,9 @@ export class History {
     t.after(() => this.#pool.end());
   }
 
-  async #run(bundles: readonly string[], faults: readonly Fault[]): Promise<Outcome> {
+  async #run(faults: readonly Fault[]): Promise<Outcome> {
     await this.#pool.query(CREATE_RECORD);
-    await Promise.all(bundles.map((bundle) => this.#startApplication(bundle)));
+    await Promise.all([this.#startApplication(), this.#startApplication()]);
     const applications = this.#applications;
     try {
       for (const fault of faults) {
@@ -124,7 +129,7 @@ export class History {
     application.assertRunning();
     this.#running.delete(application);
     await application.kill();
-    await this.#startApplication(application.bundle);
+    await this.#startApplication();
   }
 
   /** Sends the plain SELECTs of all relays, also of later ones, to a replica that lags. */
@@ -170,8 +175,8 @@ export class History {
     await this.#cluster.master();
   }
 
-  async #startApplication(bundle: string): Promise<void> {
-    const application = new Application(this.#t, bundle, {
+  async #startApplication(): Promise<void> {
+    const application = new Application(this.#t, this.#bundle, {
       id: `app${this.#applications.length + 1}`,
       seed: this.dice.integer(1, 1e8),
       databaseUrl: this.postgres.url,

@@ -190,7 +190,7 @@ export class ReplicatedLogClient {
 
   #recordWrite(seq: number, logId: string | null): void {
     const last = this.#written;
-    // Older masters do not send the log id.
+    // A mock or a proxy may omit the log id.
     const isSameLog = last.logId === null || logId === null || last.logId === logId;
     this.#written = { seq: Math.max(isSameLog ? last.seq : 0, seq), logId };
     this.#nodes.noteAppend();
@@ -399,11 +399,10 @@ export class ReplicatedLogClient {
   async retryDeadLetters(name: string, options: RetryDeadOptions = {}): Promise<number> {
     const named = pickSeqs('retryDeadLetters', options);
     const given: RetryDeadOptions = named === null ? options : { seqs: named };
+    // Options that are shared with `retryMessages` may have `delayed`, which would end snoozes.
+    const { seqs, tags } = given;
     return this.#call('retryDeadLetters', given, (scope) =>
-      this.#consumers.retry(scope, 'retryDeadLetters', name, {
-        seqs: given.seqs,
-        tags: given.tags,
-      }),
+      this.#consumers.retry(scope, 'retryDeadLetters', name, { seqs, tags }),
     );
   }
 
@@ -433,7 +432,7 @@ export class ReplicatedLogClient {
    * The state of the message at `seq` in a consumer. Only a master with a majority responds, so a
    * `finished` message is not delivered after a failover. Does not wait for a master as `append` does.
    * @throws ProblemError `no-such-consumer`, `not-matched` if the consumer's filter does not match the
-   * message, `not-found` beyond the end of the log, `old-member`, or a 503 without a majority
+   * message, `not-found` beyond the end of the log, or a 503 without a majority
    * @throws TrimmedError if the message is no longer retained
    * @throws TypeError unless `seq` is a positive integer
    */
@@ -524,7 +523,7 @@ export class ReplicatedLogClient {
   /**
    * Stops the deliveries of a consumer. Its workers keep waiting, and finish the messages that are
    * in flight. Waits for a master as `append` does.
-   * @throws ProblemError `no-such-consumer`, or `old-member` until all nodes are upgraded
+   * @throws ProblemError `no-such-consumer`
    */
   async pauseConsumer(name: string, options: CallOptions = {}): Promise<ConsumerInfo> {
     return this.#call('pauseConsumer', options, (scope) =>

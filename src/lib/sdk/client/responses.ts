@@ -35,7 +35,7 @@ export interface Entry {
   readonly message: string;
   /**
    * When the master assigned the seq, by its clock, such as `2026-12-24T18:00:00.000Z`. Missing in
-   * entries from older versions.
+   * entries that an early build has stored.
    */
   readonly time?: string;
   /** Missing if the entry has no tags. */

@@ -50,25 +50,22 @@ export class Codec {
   /**
    * Sets `entry.event`. Returns false for a valid event of another type, which the filter has
    * matched only because one of its own tags is the name of one of `types`.
-   * @param isRetried leaves an exception of the schema as it is, because it may be temporary.
-   *   Otherwise it makes the message invalid
-   * @param json the result of `parseJson` for the message, if the caller has it
    */
-  decode(
-    entry: Entry & { event?: unknown },
-    types?: readonly string[],
-    { isRetried = false, json }: { isRetried?: boolean; json?: unknown } = {},
-  ): Awaitable<boolean> {
+  decode(entry: Entry & { event?: unknown }, types?: readonly string[]): Awaitable<boolean> {
     const { seq, tags = [] } = entry;
-    const stored = parseEvent(entry, json);
+    const stored = parseEvent(entry);
     const { type } = stored;
     if (types === undefined || types.includes(type) || !this.has(type))
-      return this.setEvent(entry, stored, isRetried);
+      return this.setEvent(entry, stored, false);
     if (isMatchedByOwnTag(type, tags, types)) return false;
     throw new InvalidEventError(`is none of the types ${types.join(', ')}`, { type, seq });
   }
 
-  /** The second half of `decode`, for the result of `parseEvent`. */
+  /**
+   * The second half of `decode`, for the result of `parseEvent`.
+   * @param isRetried leaves an exception of the schema as it is, because it may be temporary.
+   *   Otherwise it makes the message invalid
+   */
   setEvent(
     entry: Entry & { event?: unknown },
     stored: AnyEvent,
@@ -88,21 +85,6 @@ export class Codec {
       entry.event = Object.assign({ type, ...fields }, { type });
       return true;
     });
-  }
-
-  /** The tags of a decoded event. */
-  listTags(event: AnyEvent): string[] {
-    return listTags(event.type, this.#findDefinition(event), event);
-  }
-
-  /** Whether the schema, if there is one, accepts these fields as they are. */
-  async passesSchema(event: AnyEvent): Promise<boolean> {
-    const { schema } = this.#findDefinition(event);
-    try {
-      return schema === undefined || !(await validate(schema, event)).issues;
-    } catch {
-      return false;
-    }
   }
 
   /** An event with a schema gets its tags later, from `#check`. */

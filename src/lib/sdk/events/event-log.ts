@@ -216,7 +216,8 @@ export class EventLog<Definitions extends EventDefinitions> {
       history: EventOf<Definitions, Type>[],
     ) => Awaitable<OneOrMany<EventInput<Definitions>> | null>,
   ): Promise<Receipt | null> {
-    requireArguments('decide', options, decider);
+    requireFilter('decide', options);
+    requireFunction(decider, 'the last argument of decide()');
     // biome-ignore lint/complexity/noArguments: a third parameter would hide this mistake from the compiler
     if (arguments[2]?.commandId !== undefined) this.#warnOfCommandId();
     const codec = this.#codec;
@@ -262,7 +263,7 @@ export class EventLog<Definitions extends EventDefinitions> {
     const workerOptions = {
       ...consumeOptions,
       ...final?.workerOptions,
-      // A public option asks for the signal, because older clients and fakes know no internal one.
+      // The client passes a signal only to a handler that has this option.
       handlerTimeoutMs: options.handlerTimeoutMs ?? Number.POSITIVE_INFINITY,
       [WARNS_OF_HANG]: options.handlerTimeoutMs === undefined,
       [WAITS_FOR_ROOM]: true,
@@ -348,9 +349,4 @@ export class EventLog<Definitions extends EventDefinitions> {
 function requireFilter(method: string, options: EventFilter<string>): void {
   if (!options?.types && !options?.tags)
     throw new TypeError(`${method}() needs the option types, tags or both`);
-}
-
-function requireArguments(method: string, options: EventFilter<string>, callback: unknown): void {
-  requireFilter(method, options);
-  requireFunction(callback, `the last argument of ${method}()`);
 }

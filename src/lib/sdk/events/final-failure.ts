@@ -3,7 +3,7 @@
 import { isIntegerIn, SETTINGS } from '../../protocol/consumers/settings.ts';
 import { formatValue } from '../client/arguments.ts';
 import { formatError, readProperty } from '../client/consume/error-text.ts';
-import { createUnreportedFailure, type FinalContext } from '../client/consume/final-failure.ts';
+import type { FinalContext } from '../client/consume/final-failure.ts';
 import type { ConsumeOptions, Delivery } from '../client/consume/types.ts';
 import { FINAL_FAILURE, type InternalOptions } from '../client/consume/work-options.ts';
 
@@ -43,9 +43,8 @@ export class FinalHandler {
 
   /** Returns what to call instead of the job's handler; undefined for an ordinary attempt. */
   select(entry: Delivery, context: FinalContext): JobHandler | undefined {
-    // An older client passes no failure, not even with the extra delivery.
-    if (context.failure === undefined && entry.attempt <= this.#maxAttempts) return undefined;
-    const error = toError((context.failure ?? createUnreportedFailure()).error);
+    if (context.failure === undefined) return undefined;
+    const error = toError(context.failure.error);
     const attempt = Math.min(entry.attempt, this.#maxAttempts);
     const callback = this.#callback;
     return (job) => callback(Object.assign(job, { attempt, error }));

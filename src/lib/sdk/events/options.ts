@@ -41,8 +41,8 @@ export function toOwnOptions<Options extends object>(method: Method, options: Op
 }
 
 /**
- * The options that a worker loses when they are spread. It cannot use `toOwnOptions`: the consumers of released programs
- * were created without those settings, so they would get 409.
+ * The options that a worker loses when they are spread. It cannot use `toOwnOptions`: stored consumers were
+ * created without those settings, so their workers would get 409.
  */
 export function listInheritedOptions(options: object): string[] {
   const copy = { ...options };
@@ -86,7 +86,7 @@ export function addTags(encoded: Encoded, tags: Tags | undefined): Encoded {
 }
 
 /** The client validates the tags themselves. */
-export function toLists(tags: Tags): readonly (readonly string[])[] {
+function toLists(tags: Tags): readonly (readonly string[])[] {
   if (!Array.isArray(tags)) throw new TypeError("tags must be an array, such as ['order:17']");
   return tags.length > 0 && tags.every(Array.isArray) ? tags : [tags];
 }

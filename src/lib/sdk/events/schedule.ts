@@ -39,8 +39,8 @@ const BACKOFF_BASE_MS = 20;
 const BACKOFF_MS_MAX = 2000;
 /** A conflict is normal, and gets a warning only as the last of this many failures in a row. */
 const CONFLICTS_MAX = 20;
-/** Besides 5xx: a paused process, a member that awaits its upgrade, a master outside `nodes`, a proxy's limit. */
-const RETRIED_STATUSES = [408, 409, 421, 429];
+/** Besides 5xx: a paused process, a master outside `nodes`, a proxy's limit. */
+const RETRIED_STATUSES = [408, 421, 429];
 const OPTIONS = ['everyMs', 'missed', 'next', 'onWarning', 'signal', 'since'];
 
 export interface ScheduleOptions {

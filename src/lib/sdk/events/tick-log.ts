@@ -12,7 +12,7 @@ const TIME_PREFIX = 'at:';
 const TIME_TAG = /^at:\d{4}-\d\d-\d\dT/;
 /** While the newest matches are no ticks, each read takes this many times more. */
 const READ_GROWTH = 16;
-/** The first read looks past this many late results, because the ticks of 0.6.0 have random idempotency keys. */
+/** The first read looks past this many late results, because a log may have ticks with random idempotency keys, from 0.6.0. */
 const FIRST_READ_COUNT = 16;
 
 export type TickClient = Pick<ReplicatedLogClient, 'append' | 'read' | 'readAll'>;
@@ -60,7 +60,7 @@ export class TickLog {
   async read(): Promise<TickState> {
     const { logId, epoch, length, position } = await this.#readEnd();
     if (position === undefined)
-      throw new Error('the nodes do not support conditional appends; upgrade them');
+      throw new Error('a read lacks the header Log-Position; a proxy may have removed it');
     const history = `${logId}/${epoch}`;
     const isFirstRead = history !== this.#history;
     const time = await this.#readNewestTime(isFirstRead ? FIRST_READ_COUNT : 1);

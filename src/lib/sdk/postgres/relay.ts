@@ -196,8 +196,10 @@ export class Relay {
     const { logId, epoch, start, length, position } = await this.#limit('the log', (signal) =>
       this.#log.read({ ...range, readConcern: 'linearizable', signal }),
     );
-    if (typeof logId !== 'string' || position === undefined)
-      throw new Error('the nodes do not support conditional appends; upgrade them');
+    if (logId === null || position === undefined)
+      throw new Error(
+        'a read lacks the header Log-Id or Log-Position; a proxy may have removed it',
+      );
     return { logId, epoch, start, length, position };
   }
 

@@ -1,4 +1,4 @@
-/** Unusual options objects that releases have accepted. */
+/** A module's namespace as an options object. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { EventLog, event } from '../../../../src/events.ts';

@@ -74,10 +74,10 @@ interface NodeHealth extends MemberHealth {
   readonly partitionedUntil?: string;
   /**
    * Present if the cluster has a different log than this node (`node`), or if the members have different
-   * logs and none has a quorum (`members`). Nodes up to 0.5.0 omit it.
+   * logs and none has a quorum (`members`).
    */
   readonly logMismatch?: 'node' | 'members';
-  /** Older nodes omit it. */
+  /** From the response's headers, so it is missing if a proxy removes them. */
   readonly room?: Room;
 }
 

@@ -55,7 +55,7 @@ export class FinalFailures implements FinalFailureOptions {
   }
 }
 
-export function createUnreportedFailure(): Failure {
+function createUnreportedFailure(): Failure {
   const message =
     'the last attempt did not report to this worker, for example because its process crashed, or was stopped during onFinalFailure';
   // The frames would show only the worker.

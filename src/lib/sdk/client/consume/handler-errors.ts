@@ -2,10 +2,7 @@
 import { DELAY_MS_MAX } from '../../../protocol/consumers/limits.ts';
 import { brandErrors } from '../brand.ts';
 
-/**
- * A process may load several copies of this package, and `instanceof` does not recognize the errors of
- * versions up to 0.5.0. All versions must keep this symbol and its values.
- */
+/** Registered, because a process may load several copies of this package. All versions must keep its values. */
 const KIND = Symbol.for('replicated-log.handler-error');
 /** A worker looks this far down a chain of causes. The limit also ends a cycle. */
 const CAUSES_MAX = 10;

@@ -62,18 +62,20 @@ export interface RetryOptions extends CallOptions {
 export type MessageList = readonly (number | { readonly seq: number })[];
 
 /**
- * The seqs that an argument names; null if it is an options object. As options, a list or a seq would select all messages.
- * @throws TypeError if an item is neither a message nor a seq
+ * The seqs that a list names; null for an options object. As options, any other value would select all messages.
+ * @throws TypeError if the argument is neither, or if an item is neither a message nor a seq
  */
 export function pickSeqs(call: string, argument: unknown): number[] | null {
-  const isObject = typeof argument === 'object' && argument !== null;
+  const createError = (got: unknown) =>
+    new TypeError(`${call}() takes options, or a list of messages or seqs; got ${String(got)}`);
   // A promise is a list whose `await` is missing.
-  if (isObject && !(Symbol.iterator in argument) && !('then' in argument)) return null;
-  const items = isObject && Symbol.iterator in argument ? argument : [argument];
-  return Array.from(items as Iterable<{ seq?: unknown } | null>, (item) => {
+  if (typeof argument !== 'object' || argument === null || 'then' in argument)
+    throw createError(argument);
+  if (!(Symbol.iterator in argument)) return null;
+  return Array.from(argument as Iterable<{ seq?: unknown } | null>, (item) => {
     const seq = String(item?.seq ?? item);
     if (/^[1-9]\d*$/.test(seq)) return Number(seq);
-    throw new TypeError(`${call}() takes options, or a list of messages or seqs; got ${seq}`);
+    throw createError(seq);
   });
 }
 

@@ -27,7 +27,7 @@ export class PullStream {
   readonly url: string;
   /** The name of a pull whose result is lost, until a plain pull has reported that to the master. */
   lostPoll: string | undefined;
-  /** Whether the master of the last plain pull knows `max-after-wait`. */
+  /** Whether the last plain pull got a node's headers. Otherwise a mock or a proxy may ignore `max-after-wait`. */
   knowsMaxAfterWait = false;
   readonly #health = new RouteHealth();
   readonly #opener: StreamOpener;

@@ -5,7 +5,7 @@ import type { Delivery } from './types.ts';
 export interface Settlement {
   readonly ack: readonly string[];
   readonly nack: readonly Nack[];
-  /** Missing instead of empty, because older nodes reject the field. */
+  /** Omitted if there is none, as in most pulls. */
   readonly snooze?: readonly Snoozed[];
   readonly extend: readonly string[];
   readonly release: readonly string[];

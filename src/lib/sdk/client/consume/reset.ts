@@ -71,7 +71,7 @@ export function encodePosition(
 
 /**
  * Replaces an age in `since` with the time that it means now, so that no retry or delay moves it. The time is by the
- * node's clock, as the times of messages are. An older node does not report its clock, and gets the age.
+ * node's clock, as the times of messages are. If a proxy hides that clock, the node gets the age.
  * @param fetchHealth resolves with the response to `GET /health`
  */
 export async function pinAge<Fields extends object>(

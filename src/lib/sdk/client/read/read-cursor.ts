@@ -11,9 +11,9 @@ export interface Extent {
   readonly position: Position;
   /** The last seq that is visible at the read concern. */
   readonly visibleEnd: number;
-  /** The `Log-Position` header, which older nodes do not send. */
+  /** The `Log-Position` header, which a mock or a proxy may omit. */
   readonly endId: string | null;
-  /** The seq of the response's last entry; 0 if it has none, or if the node is of an older version. */
+  /** The seq of the response's last entry; 0 if it has none, or without the `Log-Last-Seq` header. */
   readonly lastSeq: number;
 }
 

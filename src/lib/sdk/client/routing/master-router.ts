@@ -145,7 +145,7 @@ export class MasterRouter {
     this.#directRetryAt = performance.now() + DIRECT_RETRY_MS;
   }
 
-  /** Whether the member forwards requests and reaches the master. Members of the first release return 421 instead. */
+  /** Whether the member forwards requests and reaches the master. */
   async #forwards(outer: CancelScope, url: string): Promise<boolean> {
     const scope = new CancelScope([outer]);
     scope.expireIn(PROBE_MS);

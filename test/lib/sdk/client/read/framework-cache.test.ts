@@ -33,27 +33,4 @@ describe("cache: 'no-store'", () => {
     await client.deadLetters('jobs');
     assert.deepEqual([...modes], ['no-store']);
   });
-
-  for (const message of [
-    "The 'cache' field on 'RequestInitializerDict' is not implemented.",
-    'Unsupported cache mode: no-store',
-  ]) {
-    it(`is omitted if the runtime throws: ${message}`, async (t) => {
-      const client = await start(t);
-      t.mock.method(globalThis, 'fetch', (url: string, init: RequestInit) => {
-        if ('cache' in init) throw new TypeError(message);
-        return realFetch(url, init);
-      });
-      assert.deepEqual((await client.read()).messages, ['a']);
-    });
-  }
-
-  it('is not omitted after another error, even if that quotes a URL with the word', async (t) => {
-    const client = await start(t);
-    t.mock.method(globalThis, 'fetch', async (url: string, init: RequestInit) => {
-      if ('cache' in init) throw new Error(`request to ${url} failed`);
-      return realFetch(url, init);
-    });
-    await assert.rejects(client.read({ tags: ['cache'] }), { name: 'NoAnswerError' });
-  });
 });

@@ -94,7 +94,7 @@ it('stays pinned to the log of its latest append when an earlier read finds a di
   assert.equal(client.lastWritten, 1);
 });
 
-it('accepts receipts and entries without Log-Id from older nodes during an upgrade', async (t) => {
+it('accepts receipts and entries without Log-Id, as from a mock', async (t) => {
   const { client } = await fakeNode(t, (res, { method }, index) => {
     if (method === 'GET') json(res, 200, { seq: 3, message: 'c' });
     else json(res, 201, { ...RECEIPT, seq: 3 - index }, index === 0 ? { 'log-id': 'L' } : {});

@@ -109,12 +109,7 @@ for (const finder of ['node', 'client'] as const) {
     }
 
     it('a tail ends with a thrown or rejected error that it would retry if it were its own', async (t) => {
-      const failures = [
-        new NoAnswerError('down'),
-        await getProblem(t, 503, 'recovering'),
-        // A filtered tail takes a 400 for the response of an older node.
-        await getProblem(t, 400, 'bad-request'),
-      ];
+      const failures = [new NoAnswerError('down'), await getProblem(t, 503, 'recovering')];
       const { client } = await startCutNode(t, finder);
       for (const failure of failures) {
         const throwFailure = () => {
