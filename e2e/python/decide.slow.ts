@@ -55,7 +55,7 @@ describe("Python's decide", { skip, concurrency: 3 }, () => {
   }
 
   it('confirms a None also with a WAIT_S of 0', async (t) => {
-    const program = 'sys.modules["log"].WAIT_S = 0\nlog.decide(tags, show)';
+    const program = 'sys.modules["replicated_log"].WAIT_S = 0\nlog.decide(tags, show)';
     assert.deepEqual(await run(t, (await startStale(t, 'elected')).nodes, program), [
       'saw',
       'saw a',
