@@ -3,8 +3,9 @@
  * line, since concatenated files may each have a mark. If the input has no LF at all, CR ends a
  * line, as in "CSV (Macintosh)".
  */
-import { decodeText } from '../protocol/encoding/text.ts';
+
 import { MESSAGE_BYTES_CEILING } from '../protocol/limits.ts';
+import { decodeText } from '../server/wire/text.ts';
 import { CommandError, EXIT } from './errors.ts';
 
 const NEWLINE = 0x0a; // \n

@@ -3,7 +3,7 @@
  * stream.
  */
 import { isDate } from '../protocol/encoding/parse-time.ts';
-import { decodeText, describeInvalidJson } from '../protocol/encoding/text.ts';
+import { decodeText, describeInvalidJson } from '../server/wire/text.ts';
 import type { Append, Create, Limits, Offset, Producer } from './commands.ts';
 import { badRequest, type Outcome, RequestError } from './outcome.ts';
 import { parsePreconditions } from './preconditions.ts';

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import { PermanentError, Snooze } from '../../../client.ts';
 import { UNITS_MS } from '../../protocol/encoding/parse-time.ts';
-import { decodeText } from '../../protocol/encoding/text.ts';
+import { decodeText } from '../../server/wire/text.ts';
 import { parseDuration } from '../duration.ts';
 
 /** How much of the file is read. It is enough for the longest error of a dead letter. */

@@ -5,12 +5,12 @@
  */
 
 import { SETTING_NAMES } from '../../protocol/consumers/settings.ts';
-import { decodeText, describeInvalidJson } from '../../protocol/encoding/text.ts';
 import { PEER_NAME_LENGTH_MAX } from '../../protocol/limits.ts';
 import { HttpProblem } from '../../protocol/problems.ts';
 import { EPOCH_MAX } from '../core/ballot.ts';
 import { findDuplicateName } from './duplicate-keys.ts';
 import { isWithinJsonLimits } from './json-limits.ts';
+import { decodeText, describeInvalidJson } from './text.ts';
 
 /** The fields of a JSON object, not yet validated. */
 export type Fields = Readonly<Record<string, unknown>>;

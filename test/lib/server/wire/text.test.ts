@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { NOT_TEXT } from '../../../../harness/support/not-text.ts';
-import { decodeText, describeInvalidJson } from '../../../../src/lib/protocol/encoding/text.ts';
+import { decodeText, describeInvalidJson } from '../../../../src/lib/server/wire/text.ts';
 
 const decode = (bytes: Uint8Array) => decodeText(bytes, (reason) => new Error(reason));
 
