@@ -24,8 +24,10 @@ class DemoClone extends Clone {
     return this.#serve(`${CLI} demo --port ${port}`, /Ctrl-C stops them/);
   }
 
-  override async follow(command: string): Promise<Ended> {
+  override async follow(printed: string): Promise<Ended> {
     await this.stop();
+    // The CLI is not installed in a clone.
+    const command = printed.replace(/replicated-log(?= \w+$)/, CLI);
     if (command.endsWith(' demo'))
       return this.#serve(`${command} --port ${this.port}`, /Ctrl-C stops them/);
     return this.#serve(`export PORT=${this.port}; ${command}`, /listening/);
