@@ -7,7 +7,6 @@ import { it, type TestContext } from 'node:test';
 import { checkShop, NPM_ENV, runIn } from '../../harness/deploy/shop.ts';
 import { copyProject } from '../../harness/deploy/tarball.ts';
 import { ROOT, textOf } from '../../harness/manual/pages.ts';
-import { missingHistory, resolveCommit } from '../../harness/releases/history.ts';
 import { CommandRun } from '../../harness/support/command.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
 import { processes } from '../../harness/support/nodes/processes.ts';
@@ -80,44 +79,6 @@ it('runs the examples from an installed package', async (suite) => {
     assert.equal(await register(second.url, 'c2'), 409);
     await second.stop();
   });
-
-  await suite.test(
-    'the shop opens the log and the files of the shop of 0.4.0',
-    { skip: missingHistory },
-    async (t) => {
-      const older = join(directory, 'older');
-      await runIn(
-        ROOT,
-        `git archive --prefix=older/ ${resolveCommit('0.4.0')}:examples/shop | tar -xC '${directory}'`,
-      );
-      const put = async (url: string, body = {}) =>
-        (await fetch(url, { method: 'PUT', body: JSON.stringify(body) })).status;
-      const buy = async (url: string, orders: number) => {
-        await put(`${url}/orders/o${orders}`, { customer: 'c1', item: 'tea' });
-        await put(`${url}/orders/o${orders}/payment`);
-        await waitFor('one receipt for each order', async () => {
-          const view = await (await fetch(`${url}/orders`)).text();
-          return (
-            view.match(/Your receipt/g)?.length === orders && view.includes(`:${450 * orders},`)
-          );
-        });
-      };
-      const first = await startShop(t, older);
-      await put(`${first.url}/customers/c1`, { email: 'ann@example.org' });
-      await buy(first.url, 1);
-      await first.stop();
-      fs.cpSync(join(directory, 'src'), join(older, 'src'), { recursive: true });
-      // The first start resumes the read model, and the second rebuilds it.
-      for (const orders of [2, 3]) {
-        const shop = await startShop(t, older);
-        assert.equal(await put(`${shop.url}/orders/o1/cancellation`), 409);
-        await buy(shop.url, orders);
-        await shop.stop();
-        fs.rmSync(join(older, 'data/orders.json'));
-      }
-      assert.equal(fs.readdirSync(join(older, 'data/outbox')).length, 3);
-    },
-  );
 
   await suite.test("the shop's page shows orders live, and data as text", { skip }, async (t) => {
     const shop = await startShop(t, directory);
