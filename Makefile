@@ -8,8 +8,8 @@ BENCH_BUN = $(if $(filter 1,$(PEERS)),BUN="$(BUN)")
 # variables from those inherited from its parent's command line.
 command_line_variables = $(if $(filter 0,$(MAKELEVEL)),$(strip $(foreach name,$(.VARIABLES),$(if $(findstring command,$(origin $(name))),$(name)))))
 
-.PHONY: help up down start stop logs ps acceptance failover-check membership-check streams-check kubernetes-check systemd-check test test-all coverage platforms release-check promises soak simulate model worlds mutants fuzz chaos \
-	lint typecheck swarm swarm-down swarm-check bench bench-quick bench-report image package bun print-bun clean
+.PHONY: help up down start stop logs ps acceptance failover-check membership-check streams-check kubernetes-check systemd-check test test-all platforms release-check soak simulate model worlds mutants fuzz chaos \
+	lint typecheck swarm swarm-down swarm-check bench bench-quick bench-report image package bun print-bun clean node-version
 
 ##@ Start here
 
@@ -24,7 +24,7 @@ acceptance: node_modules ## run the self-check on a new cluster, in Docker if av
 
 test: node_modules ## run the quick tests; below Node 24 it downloads a newer Node, unless TEST_THIS_NODE=1; CORE_COVERAGE=1 also requires every line and branch of the core
 ifeq ($(CORE_COVERAGE),1)
-	@npm run --silent coverage -- --core
+	@npm run --silent test-all -- --core
 	@npm run --silent test -- --quick-without-core
 else
 	@npm run --silent test
@@ -44,7 +44,25 @@ stop: ## stop one node: make stop NODE=s2
 start: ## start a stopped node and wait until it listens: make start NODE=s2
 	@tools/cluster/cluster.sh start $(NODE)
 
-##@ Develop
+clean: ## stop the cluster, and remove node_modules, build and test output, .env and the cluster's Docker volumes
+	@tools/cluster/cluster.sh forget
+	rm -rf node_modules tools/*/node_modules coverage dist replicated-log-*.tgz bench/results .cluster .release-check .env
+
+##@ Package and deploy
+
+package: node_modules ## build the npm package: the replicated-log CLI and the client
+	@node tools/package/pack.mjs --silent
+
+image: ## build the release image, labelled with its version and commit; IMAGE=registry/replicated-log:2
+	@deploy/image.sh
+
+swarm: ## deploy to a Docker swarm (docker swarm init), scale or update it: make swarm MORE_SECONDARIES=2; or FAILOVER=1; settings belong in .env
+	@deploy/swarm.sh up
+
+swarm-down: ## remove the stack from the swarm, but keep its volumes
+	@deploy/swarm.sh down
+
+##@ For contributors: the targets from here on can change in any release
 
 lint: node_modules ## check formatting and lint rules
 	@npm run --silent lint
@@ -55,28 +73,8 @@ typecheck: node_modules ## check types
 test-all: node_modules ## run all tests in depth, and enforce the coverage thresholds; report in coverage/index.html
 	@npm run --silent test-all
 
-coverage: test-all
-
-clean: ## stop the cluster, and remove node_modules, build and test output, .env and the cluster's Docker volumes
-	@tools/cluster/cluster.sh forget
-	rm -rf node_modules tools/*/node_modules coverage dist replicated-log-*.tgz bench/results .cluster .release-check .env
-
 help: ## print this list
 	@awk -F ':.*## ' '/^##@ / { print gap substr($$0, 5); gap = "\n" } /^[a-z-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' Makefile
-
-##@ Package and deploy
-
-package: node_modules ## build the npm package: the replicated-log CLI and the client
-	@node --require ./tools/require-node.cjs tools/package/pack.mjs --silent
-
-image: ## build the release image, labelled with its version and commit; IMAGE=registry/replicated-log:2
-	@deploy/image.sh
-
-swarm: ## deploy to a Docker swarm (docker swarm init), scale or update it: make swarm MORE_SECONDARIES=2; or FAILOVER=1; settings belong in .env
-	@deploy/swarm.sh up
-
-swarm-down: ## remove the stack from the swarm, but keep its volumes
-	@deploy/swarm.sh down
 
 ##@ Search for bugs
 
@@ -112,7 +110,7 @@ membership-check: node_modules ## test joining, promoting and replacing nodes, a
 streams-check: node_modules ## run the Durable Streams conformance suite against a gateway while the master is killed
 	@npm run --silent streams-check
 
-kubernetes-check: node_modules ## run the manual's Kubernetes commands on real pods, in temporary namespaces: CONTEXT=kind-kind [IMAGE=...] [PREVIOUS_IMAGE=...] [OLD_IMAGE=...]
+kubernetes-check: node_modules ## run the manual's Kubernetes commands on real pods, in temporary namespaces: CONTEXT=kind-kind [IMAGE=...] [PREVIOUS_IMAGE=...]
 	@npm run --silent kubernetes-check
 
 systemd-check: node_modules ## run the production page's commands under a real systemd, in Docker containers
@@ -135,9 +133,6 @@ print-bun:
 release-check: node_modules ## run every test file in depth, and the fault, platform and deployment checks (about 2.5 hours); STEPS="storage chaos" selects steps; RESUME=1 omits those that have passed
 	@.ci/release-check
 
-promises: node_modules ## check backward compatibility (about 30 minutes): types, doc examples and data of the releases in harness/releases/history.ts, and only the newest one's tests
-	@npm run --silent promises
-
 ##@ Benchmark
 
 bench: node_modules ## run the benchmarks, with a bare node:http server as the baseline: ONLY="throughput disk"; PEERS=1 adds BullMQ, pg-boss, Emmett, Redis, etcd, NATS and Bun; RUNTIME=...
@@ -149,7 +144,10 @@ bench-quick: node_modules ## run the benchmarks on less data (about five minutes
 bench-report: node_modules ## print the latest results, render docs/images/benchmark.svg, and write a whole run into the manual; FILES="..." selects other result files
 	@npm run --silent bench:report -- $(FILES)
 
-node_modules: package-lock.json
-	@node tools/require-node.cjs
+# The check of the entry points. It runs first, because npm and tsx fail obscurely on an old Node.
+node-version:
+	@node -e 'import("./src/lib/server/runtime/process/node-version.js").then((check) => check.requireNode())'
+
+node_modules: package-lock.json | node-version
 	npm ci --no-audit --no-fund
 	@touch node_modules

@@ -8,7 +8,7 @@
  *
  * docs/internals/reading-path.md explains each of them with a small example.
  */
-import { requireNode } from './lib/server/runtime/process/node-version.ts';
+import { requireNode } from './lib/server/runtime/process/node-version.js';
 
 requireNode();
 // Imported after the version check, because an older Node cannot parse it.

@@ -22,8 +22,7 @@ if (process.features.typescript || process.env.TEST_RUNNER === '1') {
   });
 } else {
   it('the quick tests pass in the runner', async () => {
-    const args = ['--require', './harness/support/require-node.cjs', 'harness/runner/start.mjs'];
-    const runner = spawn(process.execPath, args, {
+    const runner = spawn(process.execPath, ['harness/runner/start.mjs'], {
       // A runner that inherits this variable runs no files.
       env: { ...process.env, NODE_TEST_CONTEXT: undefined },
       stdio: ['ignore', 'inherit', 'inherit'],

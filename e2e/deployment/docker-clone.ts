@@ -17,7 +17,6 @@ export const PROJECT_FILES = [
   'src',
   'deploy',
   'tools/cluster',
-  'tools/require-node.cjs',
   'LICENSE',
   'package.json',
   'Makefile',

@@ -9,7 +9,7 @@ import { newDirectory } from '../../harness/support/directory.ts';
 import { USER_ENV } from '../../harness/support/user-env.ts';
 
 const MANIFEST = ['package.json', 'package-lock.json'];
-const BUILD_TOOLS = ['tools/package', 'tools/require-node.cjs'];
+const BUILD_TOOLS = ['tools/package'];
 
 /** Copies these paths to a temporary directory, and returns a function that runs commands there. */
 function folderWith(t: TestContext, names: readonly string[]) {

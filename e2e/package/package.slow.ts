@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
@@ -122,12 +121,6 @@ function run(folder: string, program: string, ...args: string[]): string {
 
 describe('the package', () => {
   if (isInDepth) {
-    it('can be built with deploy/package/build.sh', (t) => {
-      const clone = copySources(newDirectory(t));
-      run(tmpdir(), 'sh', join(clone, 'deploy/package/build.sh'));
-      assert.match(run(clone, PROGRAM, 'dist/cli.js', '--help'), /^Usage: /);
-    });
-
     it('leaves package.json unchanged if `npm pack` fails', (t) => {
       const clone = copySources(newDirectory(t));
       const manifest = fs.readFileSync(join(clone, 'package.json'), 'utf8');

@@ -58,7 +58,7 @@ describe('node --test', { concurrency: true }, () => {
   ] as const) {
     it(`hands over to the runner on Node 20, and exits with ${expectedCode} after ${summary}`, async (t) => {
       const project = createSkeleton(t, { withTests: false });
-      for (const path of ['package.json', 'harness', 'tools/require-node.cjs', HANDOVER])
+      for (const path of ['package.json', 'harness', HANDOVER])
         fs.cpSync(path, join(project, path), { recursive: true });
       fs.symlinkSync(resolve('node_modules'), join(project, 'node_modules'));
       const source = `import { it } from 'node:test'; it('is typed', (): void => { ${body} });`;

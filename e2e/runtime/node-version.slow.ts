@@ -31,13 +31,13 @@ describe('a Node version that is too old', () => {
     });
 
     it(`is detected before src/${entry}.ts imports anything else`, () => {
-      const files = [`src/${entry}.ts`, 'src/lib/server/runtime/process/node-version.ts'];
+      const files = [`src/${entry}.ts`, 'src/lib/server/runtime/process/node-version.js'];
       const imports = files.flatMap((file) => [
         ...sourceOf(file).matchAll(/^import .* from (.*);/gm),
       ]);
       assert.deepEqual(
         imports.map(([, from]) => from),
-        ["'./lib/server/runtime/process/node-version.ts'", "'node:fs'"],
+        ["'./lib/server/runtime/process/node-version.js'", "'node:fs'"],
       );
     });
   }

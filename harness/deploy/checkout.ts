@@ -9,7 +9,7 @@ import { promisify } from 'node:util';
 import { waitFor } from '../support/wait.ts';
 
 /** The default token of `request`. It is full of characters that a shell would interpret. */
-export const TOKEN = `it's"quoted"$HOME\\`;
+export const TOKEN = 'it\'s"quoted"`id`\\';
 
 /** A temporary copy of this checkout with its own cluster state, in which Docker is unavailable. */
 export class Checkout {
@@ -30,7 +30,7 @@ export class Checkout {
       fs.symlinkSync(join(process.cwd(), name), join(this.path, name));
     }
     // Copies, because tests overwrite files in these.
-    for (const name of ['src', 'deploy', 'tools/cluster', 'tools/require-node.cjs'])
+    for (const name of ['src', 'deploy', 'tools/cluster'])
       fs.cpSync(name, join(this.path, name), { recursive: true });
     fs.mkdirSync(join(this.path, 'bin'));
     fs.writeFileSync(join(this.path, 'bin/docker'), '#!/bin/sh\nexit 1\n', { mode: 0o755 });

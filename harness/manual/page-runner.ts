@@ -29,7 +29,7 @@ const NOT_RUNNABLE: readonly [RegExp, string][] = [
     'it needs a registry; e2e/package/git-address.release.ts installs from a git URL',
   ],
   [
-    /^make (?:acceptance|bench|bun|chaos|failover-check|fuzz|kubernetes-check|lint|membership-check|model|mutants|platforms|promises|release-check|simulate|soak|streams-check|systemd-check|test|worlds)|^npm (?:test|run coverage)|--test /,
+    /^make (?:acceptance|bench|bun|chaos|failover-check|fuzz|kubernetes-check|lint|membership-check|model|mutants|platforms|release-check|simulate|soak|streams-check|systemd-check|test|worlds)|^npm test|--test /,
     'it is a test itself',
   ],
   [/^replicated-log append -$/, 'a changelog only mentions it; it would wait for the end of stdin'],

@@ -13,6 +13,13 @@ describe('make help', () => {
     assert.deepEqual(listTargets(firstGroup), ['up', 'down', 'acceptance', 'test']);
   });
 
+  it("lists the public targets before the contributors' targets", () => {
+    const [forUsers] = readHelp().split('\nFor contributors');
+    const expected =
+      'up down acceptance test ps logs stop start clean package image swarm swarm-down';
+    assert.deepEqual(listTargets(forUsers), expected.split(' '));
+  });
+
   it('lists every target that has a description', () => {
     const described = readFileSync('Makefile', 'utf8').match(/^[\w-]+(?=:.*## )/gm);
     assert.deepEqual(listTargets(readHelp()), described);

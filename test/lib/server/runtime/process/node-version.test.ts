@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { isAtLeast } from '../../../../../src/lib/server/runtime/process/node-version.ts';
+import { isAtLeast } from '../../../../../src/lib/server/runtime/process/node-version.js';
 
 describe('Node version check', () => {
   const cases: [version: string, needed: string, isEnough: boolean][] = [

@@ -1,7 +1,8 @@
+// @ts-check
 /**
  * Exits immediately if the Node version is too old. Entry points call this before importing
  * anything else, because an old Node may fail to parse the other modules. This file must therefore
- * run on Node 12.
+ * run on Node 12. It is JavaScript, so that `make` can call it before it has installed tsx.
  */
 import { readFileSync } from 'node:fs';
 
@@ -12,7 +13,7 @@ const EXIT_CONFIG = 78;
  * Prints the required and the actual Node version and exits with 78, unless this version is
  * supported.
  */
-export function requireNode(): void {
+export function requireNode() {
   const needed = neededVersion();
   // The Node version that Bun reports does not reflect what Bun supports.
   if (needed === null || process.versions.bun || isAtLeast(process.versions.node, needed)) return;
@@ -24,8 +25,9 @@ export function requireNode(): void {
 /**
  * The minimum version from `engines` in package.json, such as `20.19`; null if the sources were
  * copied without that file.
+ * @returns {string | null}
  */
-function neededVersion(): string | null {
+function neededVersion() {
   try {
     const text = readFileSync(new URL('../../../../../package.json', import.meta.url), 'utf8');
     return JSON.parse(text).engines.node.replace(/^>=/, '');
@@ -34,8 +36,11 @@ function neededVersion(): string | null {
   }
 }
 
-/** Whether a version such as `20.19.1` is `needed` or later. */
-export function isAtLeast(version: string, needed: string): boolean {
+/**
+ * Whether a version such as `20.19.1` is `needed` or later.
+ * @param {string} version @param {string} needed
+ */
+export function isAtLeast(version, needed) {
   const actual = version.split('.');
   const minimum = needed.split('.');
   const at = minimum.findIndex((part, index) => part !== actual[index]);
