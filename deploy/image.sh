@@ -7,6 +7,7 @@ cd "$(dirname "$0")/.."
 if [ -e .env ]; then
   . tools/cluster/words.sh
   . tools/cluster/settings.sh
+  require_valid_env_file
   read_env_file IMAGE
 fi
 image=${IMAGE:-replicated-log}

@@ -11,7 +11,14 @@ cd "$(dirname "$0")/.."
 . tools/cluster/settings.sh
 . tools/cluster/stored-logs.sh
 . deploy/swarm-wait.sh
-read_env_file DATA_DIR FAILOVER IMAGE PORT_BASE READERS STACK SWARM_WAIT_SECONDS
+if [ "${1:-}" = down ]; then
+  # A mistake in .env must not prevent a removal, nor select the default stack in place of the named one.
+  STACK=${STACK-$(setting STACK)} || fail 'cannot read .env; correct it, or name the stack: make swarm-down STACK=replog'
+  read_env_file SWARM_WAIT_SECONDS 2>/dev/null || true
+else
+  require_valid_env_file
+  read_env_file DATA_DIR FAILOVER IMAGE PORT_BASE READERS STACK SWARM_WAIT_SECONDS
+fi
 require_number SWARM_WAIT_SECONDS
 : "${SWARM_WAIT_SECONDS:=300}"
 stack=${STACK:-replog}

@@ -35,9 +35,8 @@ describe('tools/cluster/cluster.sh', { skip: process.platform === 'win32' }, () 
   it('keeps a cluster and its settings from `up` until `down`', async (suite) => {
     const cluster = await checkout(suite);
     const state = join(cluster.path, '.cluster');
-    const token = 'of-the-file-of-the-user';
-    const quoted = JSON.stringify(TOKEN).replace('$', '\\$');
-    const text = `\ufeffexport CLUSTER_TOKEN = "${token}" # ours\r\nAPI_TOKEN=${quoted}\r\nDATA_DIR=kept\r\n`;
+    const token = '$HOME-of-the-file-of-the-user';
+    const text = `\ufeffexport CLUSTER_TOKEN = '${token}' # ours\r\nAPI_TOKEN=${TOKEN}\r\nDATA_DIR=kept\r\n`;
     const file = join(cluster.path, '.env');
     fs.writeFileSync(file, text);
     const nodeSettings = {
@@ -244,7 +243,7 @@ describe('tools/cluster/cluster.sh', { skip: process.platform === 'win32' }, () 
     assert.doesNotMatch(await cluster.up({ WHERE: 'local' }), /Docker/);
   });
 
-  it('accepts FAILOVER=Yes, and rejects invalid values and misspelled variables', async (t) => {
+  it('accepts FAILOVER=Yes, and rejects invalid values', async (t) => {
     const cluster = await checkout(t, MEMBERS);
     const rejected = [
       [{ FAILOVER: 'maybe' }, /^FAILOVER must be 1 \(or yes, true, on\) or 0 .*; got 'maybe'$/m],
@@ -258,20 +257,6 @@ describe('tools/cluster/cluster.sh', { skip: process.platform === 'win32' }, () 
     ] as const;
     for (const [settings, message] of rejected) {
       assert.match((await failureOf(cluster.up(settings))).stderr, message);
-    }
-    const suggestions = {
-      READER: 'READERS',
-      MORE_SECONDARY: 'MORE_SECONDARIES',
-      failover: 'FAILOVER',
-    };
-    for (const [typed, name] of Object.entries({
-      ...suggestions,
-      SECONDARIES: 'MORE_SECONDARIES',
-    })) {
-      const make = ['up', `${typed}=2`, 'READERS=1', 'BUN=bun'];
-      const options = { cwd: cluster.path, env: cluster.env };
-      const { stderr } = await failureOf(promisify(execFile)('make', make, options));
-      assert.match(stderr, new RegExp(`^${typed} has no effect; did you mean ${name}\\?$`, 'm'));
     }
     assert.match(await cluster.up({ FAILOVER: 'Yes', MORE_SECONDARIES: '0' }), /The master is a,/);
   });

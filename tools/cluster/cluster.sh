@@ -4,7 +4,7 @@
 # store the log on disk and elect a master; the other commands detect which kind is running. Settings come from the
 # environment of `up`, then from .env.
 #   cluster.sh up [VARIABLE ...] | down | forget | logs | ps | start NODE | stop NODE
-# The VARIABLEs are the names set on the `make up` command line, which are checked for typos.
+# The VARIABLEs are the names set on the `make up` command line, which must be known.
 set -eu
 cd "$(dirname "$0")/../.."
 state=.cluster
@@ -25,6 +25,8 @@ generated_header='# Made by `make up`; `make down` removes it.'
 . tools/cluster/words.sh
 . tools/cluster/settings.sh
 . tools/cluster/stored-logs.sh
+. tools/cluster/variables.sh
+
 # Runs a command, and shows its output only if it fails.
 quietly() {
   output=$(mktemp)
@@ -34,8 +36,25 @@ quietly() {
 # Exits with the message $1 if Node is missing, or with a version error if it is too old.
 need_node() {
   command -v node >/dev/null || fail "$1"
-  node tools/require-node.cjs
+  node -e 'import("./src/lib/server/runtime/process/node-version.js").then((check) => check.requireNode())'
 }
+
+# Compose runs no command with a .env that it cannot read. This replaces that file by one with only the project name,
+# which may have come from .env, and which the containers of this directory still have.
+bypass_unreadable_env_file() {
+  has_docker && [ -e .env ] && ! $compose_command config --quiet 2>/dev/null || return 0
+  say 'Warning: ignoring .env, because Compose rejects the settings. For the cause, run: make up' >&2
+  mkdir -p "$state"
+  docker ps --all --filter "label=com.docker.compose.project.working_dir=$PWD" \
+    --format 'COMPOSE_PROJECT_NAME={{.Label "com.docker.compose.project"}}' | head -n 1 >"$state/project.env"
+  compose_command="$compose_command --env-file $state/project.env"
+}
+
+# A mistake in .env prevents a start, but never a stop.
+case ${1:-} in
+  up | start) require_valid_env_file ;;
+  down | stop | ps | logs) export STREAMS=0 && bypass_unreadable_env_file ;;
+esac
 
 # --- cluster detection -----------------------------------------------------------------------------
 
@@ -349,9 +368,7 @@ save_authorization() {
 # --- commands --------------------------------------------------------------------------------------
 
 up() {
-  for name in "$@"; do
-    require_known "$name" FAILOVER MORE_SECONDARIES PORT_BASE READERS STREAMS TLS_DIR WHERE WITHOUT DATA_DIR API_TOKEN
-  done
+  for name in "$@"; do require_known "$name"; done
   require_number PORT_BASE
   require_number READERS
   read_yes_or_no FAILOVER
@@ -412,7 +429,11 @@ probe(); setTimeout(() => process.exit(1), 30000)'
 
 # Prefers `compose start`, which keeps the container's settings; `compose up` would recreate it with the current ones.
 start() {
-  if is_local; then local_nodes start "$1"; return; fi
+  if is_local; then
+    need_node 'local processes need Node: install it'
+    local_nodes start "$1"
+    return
+  fi
   require_own_containers
   # Compose does not start a service with zero replicas.
   [ "$1" != streams ] || STREAMS=1

@@ -14,8 +14,6 @@ import { describePortConflicts } from './ports.mjs';
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 /** Every node preloads this module. */
 const LOG_LIMIT = new URL('log-limit.mjs', import.meta.url).href;
-/** Its URL in the command lines of nodes that an earlier version has started. */
-const FORMER_LOG_LIMIT = new URL('../../deploy/log-limit.mjs', import.meta.url).href;
 const STATE = '.cluster';
 /**
  * Node's compile cache, which a node writes when it exits, and `down` keeps. It contains code, so
@@ -43,8 +41,8 @@ const DEFAULTS = {
 process.chdir(ROOT);
 const isFailover = fs.existsSync(`${STATE}/failover`);
 const [command, nodeName] = process.argv.slice(2);
-/** The environment merged with .env, which new nodes inherit. */
-const settings = readSettings();
+/** The environment that new nodes inherit. The other commands must work even if .env is invalid. */
+const settings = ['up', 'start'].includes(command) ? withEnvFile('.env', process.env) : process.env;
 const VOTERS = isFailover
   ? ['a', 'b', 'c']
   : ['master', ...numbered('s', 2 + Number(settings.MORE_SECONDARIES || 0), 2)];
@@ -56,17 +54,6 @@ const STREAMS = hasStreams || fs.existsSync(`${STATE}/streams.json`) ? ['streams
 const NAMES = [...VOTERS, ...READERS, ...STREAMS];
 /** The secondaries that `up` configures but does not start. cluster.sh has validated them. */
 const OMITTED = process.env.WITHOUT?.match(/\S+/g) ?? [];
-
-function readSettings() {
-  try {
-    return withEnvFile('.env', process.env);
-  } catch (error) {
-    // Listing and stopping nodes must work even if .env is invalid.
-    if (!['up', 'start'].includes(command)) return process.env;
-    console.error(error.message);
-    process.exit(1);
-  }
-}
 
 /**
  * Numbered node names (s1, s2, ...): at least `minimum`, all that have saved state, and for `up` at
@@ -99,24 +86,12 @@ function pidOf(name) {
   const pid = savedState(name)?.pid ?? null;
   try {
     process.kill(pid, 0);
-    // The pid may have been reused after a reboot, or may belong to a zombie.
-    return isNodeCommand(readCommandLine(pid)) ? pid : null;
+    // The pid may have been reused after a reboot, or may belong to a zombie. An editor may have
+    // this checkout's sources in its arguments too, so the path of a source would not be enough.
+    return readCommandLine(pid).includes(LOG_LIMIT) ? pid : null;
   } catch {
     return null;
   }
-}
-
-/**
- * Whether `make up` of any version has run this command. An editor may have this checkout's sources
- * in its arguments too, so the path of a source is not enough.
- */
-function isNodeCommand(line) {
-  if (line.includes(LOG_LIMIT) || line.includes(FORMER_LOG_LIMIT)) return true;
-  // The first version had no preload.
-  const [runtime, source = ''] = line.replaceAll('\0', ' ').trim().split(` ${ROOT}src/`);
-  return (
-    /\/node(js)?[\d.-]*( --import tsx)?$/.test(runtime) && /^(master|secondary)\.ts$/.test(source)
-  );
 }
 
 function readCommandLine(pid) {

@@ -9,11 +9,17 @@ compose_command=$(
 )
 has_docker() { [ -n "$compose_command" ]; }
 
-# Prints a setting. Uses Compose to parse .env if Docker is available, because the host may have no Node.
+# Exits with an error if .env has a line that Compose and Node would read differently.
+require_valid_env_file() {
+  [ ! -e .env ] || LC_ALL=C tr '\000' '\001' <.env | LC_ALL=C awk -f tools/cluster/check-env-file.awk >&2 || exit 1
+}
+
+# Prints a setting. Compose reads .env if Docker is available, because the host may have no Node. It prints the name of
+# a profile verbatim, whereas it would quote and escape a value in YAML.
 setting() {
   has_docker || { node tools/cluster/env-file.mjs "$1"; return; }
-  resolved=$(say "services: { x: { image: x, command: [\"=\${$1:-}\"] } }" | $compose_command -f - config)
-  say "$resolved" | sed -n "s/^ *- *['\"]\{0,1\}=\(.*[^'\"]\)['\"]\{0,1\}$/\1/p"
+  profile=$(say "services: { x: { image: x, profiles: [\"x\${$1:-}\"] } }" | $compose_command -f - config --profiles) || return
+  say "${profile#x}"
 }
 
 # Exports the named variables from .env, unless they are already set.

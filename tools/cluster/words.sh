@@ -12,19 +12,6 @@ read_yes_or_no() {
   esac
 }
 
-# Fails if NAME is a likely typo or synonym of a known variable, which would otherwise be silently ignored.
-#   require_known NAME KNOWN...
-require_known() {
-  typed=$1
-  shift
-  case $typed in
-    SECONDARIES | NODES) suggestion=MORE_SECONDARIES ;;
-    PORT) suggestion=PORT_BASE ;;
-    *) suggestion=$(printf '%s\n' "$@" | awk -v typed="$typed" -f tools/cluster/nearest.awk) ;;
-  esac
-  [ -z "$suggestion" ] || fail "$typed has no effect; did you mean $suggestion?"
-}
-
 # A failover cluster has no fixed secondaries, so MORE_SECONDARIES would be silently ignored.
 reject_more_secondaries() {
   [ "${MORE_SECONDARIES:-0}" = 0 ] || fail 'FAILOVER=1 starts three members and no secondaries: omit MORE_SECONDARIES.

@@ -11,8 +11,9 @@ const stored = fs.readFileSync(STATE, 'utf8');
 /** `nodes` has the containers or the services, by the name of the node. */
 const engine = JSON.parse(stored);
 const { nodes, volumes, images } = engine;
-const settings = withEnvFile('.env', process.env);
 const args = process.argv.slice(2);
+const [envFile = '.env'] = args[1] === '--env-file' ? args.splice(1, 2).slice(1) : [];
+const settings = withEnvFile(envFile, process.env);
 const line = args.join(' ');
 const last = args.at(-1);
 const { STACK: name, IMAGE: image = 'replicated-log' } = settings;
@@ -36,6 +37,7 @@ function define(id) {
 function startIfChanged(id, definition) {
   if (nodes[id]?.hash === definition.hash) return;
   const { volume, isOnDisk } = definition;
+  engine.project = settings.COMPOSE_PROJECT_NAME;
   volumes[volume] ??= null;
   if (isOnDisk) volumes[volume] ??= [];
   nodes[id] = { ...definition, log: isOnDisk ? volumes[volume] : [] };
@@ -56,11 +58,14 @@ function removeNodes(ids) {
   for (const id of ids) delete nodes[id];
 }
 
+/** Compose finds only the containers of the project that its settings name. */
+const isOwnProject = () => engine.project === settings.COMPOSE_PROJECT_NAME;
+
 const isRunning = (node) => images.includes(node.image);
 
 function printSetting() {
   const [, variable] = /\$\{(\w+)/.exec(fs.readFileSync(0, 'utf8'));
-  console.log(`      - =${settings[variable] ?? ''}`);
+  console.log(`x${settings[variable] ?? ''}`);
 }
 
 function inspect() {
@@ -93,6 +98,7 @@ function runJob() {
 
 /** The first pattern that matches selects the command. A result of false is exit code 1. */
 const COMMANDS = [
+  [/^ps --all --filter/, () => console.log(`COMPOSE_PROJECT_NAME=${engine.project}`)],
   [/^(info|compose version|compose (-f \S+ )?build|service rm|ps|stack ps|network ls)/, () => {}],
   [/^version/, () => console.log('1.41')],
   [/^build/, () => images.push(after('--tag'))],
@@ -118,7 +124,8 @@ const COMMANDS = [
   [/^compose .*up -d/, () => selected.map((id) => startIfChanged(id, define(id)))],
   [/^compose .*port /, () => console.log('127.0.0.1:1')],
   [/^compose .*logs/, () => {}],
-  [/^(compose .*down|stack rm)/, () => removeNodes(Object.keys(nodes))],
+  [/^compose .*down/, () => removeNodes(isOwnProject() ? Object.keys(nodes) : [])],
+  [/^stack rm/, () => removeNodes(Object.keys(nodes))],
   [/^stack deploy/, deploy],
   [/^service ps --no-trunc/, listTasks],
   [
@@ -133,6 +140,10 @@ const COMMANDS = [
   [/^service create/, runJob],
 ];
 
+if (/^compose (?!version)/.test(line) && fs.readFileSync(envFile).includes(0)) {
+  console.error(`failed to read ${envFile}`);
+  process.exit(1);
+}
 const [, run] = COMMANDS.find(([pattern]) => pattern.test(line)) ?? [];
 if (run === undefined) throw new Error(`the stand-in does not know this command: ${line}`);
 if (run() === false) process.exitCode = 1;
