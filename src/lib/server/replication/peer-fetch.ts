@@ -8,8 +8,8 @@
  */
 import dns, { type LookupAddress } from 'node:dns';
 import { isIP } from 'node:net';
-import { NODE_PROTOCOL } from '../../protocol/cluster/node-protocol.ts';
 import { NOT_A_BROWSER } from '../http/inbound/csrf.ts';
+import { NODE_PROTOCOL } from '../http/node-protocol.ts';
 import { DnsCache, type NameError } from '../http/outbound/dns-cache.ts';
 
 const IS_BUN = 'bun' in process.versions;

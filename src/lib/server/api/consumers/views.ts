@@ -1,6 +1,5 @@
 /** Describes the consumers, on any node: their settings and counts, and their pending messages. */
 
-import { FEATURES } from '../../../protocol/cluster/features.ts';
 import type { TagFilter } from '../../../protocol/tags/tags.ts';
 import type { Consumer } from '../../consumers/consumer.ts';
 import { getCoordinator } from '../../consumers/coordinator.ts';
@@ -39,6 +38,7 @@ import {
   type RequestContext,
   writeHead,
 } from '../../http/inbound/request-context.ts';
+import { FEATURES } from '../../http/node-protocol.ts';
 import { toHttpProblem } from '../../http/rejections.ts';
 import { yieldToOthers } from '../read/read-queue.ts';
 import { ResponseWriter } from '../read/response-writer.ts';

@@ -1,12 +1,12 @@
 /** The state of one request, and helpers that send its response. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { NODE_PROTOCOL } from '../../../protocol/cluster/node-protocol.ts';
 import { BUFFER_FREE_BYTES } from '../../../protocol/encoding/byte-buffer.ts';
 import { HttpProblem } from '../../../protocol/problems.ts';
 import { DamagedError } from '../../core/log/cold-log.ts';
 import { damageRejection } from '../../core/rejection.ts';
 import { JOINED_BYTES_MAX } from '../limits.ts';
 import { memoryBudget } from '../memory-budget.ts';
+import { NODE_PROTOCOL } from '../node-protocol.ts';
 import { toHttpProblem } from '../rejections.ts';
 import { chooseRequestId, type Origin, originFields, parseTrace, type Trace } from '../trace.ts';
 import { isClosed } from './closed.ts';

@@ -6,7 +6,6 @@
 import http from 'node:http';
 import https from 'node:https';
 import type { Socket } from 'node:net';
-import { NODE_PROTOCOL } from '../../../protocol/cluster/node-protocol.ts';
 import { HttpProblem } from '../../../protocol/problems.ts';
 import { hasBearerToken, preferredType, requireConditions } from '../headers.ts';
 import {
@@ -18,6 +17,7 @@ import {
   KEEP_ALIVE_DEFAULT,
   TCP_KEEP_ALIVE_MS,
 } from '../limits.ts';
+import { NODE_PROTOCOL } from '../node-protocol.ts';
 import { chooseRequestId } from '../trace.ts';
 import { BufferedRequest, RequestClass } from './buffered-request.ts';
 import { ConnectionLimit, type OnLimitReached } from './connection-limit.ts';
