@@ -12,6 +12,8 @@ import {
 } from '../../harness/releases/history.ts';
 import { assertCompatible } from './guard.ts';
 
+/** The commands for working on this repository are not public. */
+const FOR_CONTRIBUTORS = /^(?:CONTRIBUTING\.md|test\/|harness\/|bench\/)/;
 /** Fields that programs cannot rely on: ids, which differ in each run, and free text. */
 const LOOSE = /("(?:bootId|requestId|reason|detail)":)"[^"]*"/g;
 /** A JSON response, which may have more fields in later versions. */
@@ -36,7 +38,8 @@ function fingerprint(text: string): string {
 function listChangedPages(): string[] {
   const current = new Set(['', ...PAGES.map(textOf)].map(fingerprint));
   return releasedPaths(BASELINE, '.md').filter(
-    (page) => !current.has(fingerprint(releasedText(BASELINE, page))),
+    (page) =>
+      !FOR_CONTRIBUTORS.test(page) && !current.has(fingerprint(releasedText(BASELINE, page))),
   );
 }
 

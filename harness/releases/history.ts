@@ -14,10 +14,13 @@ const CACHE = fileURLToPath(new URL('../../node_modules/.cache/releases', import
 /** The commit of 0.11.0, the one release that `e2e/compatibility/` compares the current code with. */
 export const BASELINE = '8d2f9aac';
 
-/** The reason to skip tests that need earlier commits, or false if they are available. */
+/** The commit of 0.7.0, the newest release whose nodes are rejected. */
+export const TOO_OLD = '12dad72e';
+
+/** The reason to skip tests that need these commits, or false. A shallow clone loses the older one first. */
 export const missingHistory =
-  spawnSync('git', ['cat-file', '-e', `${BASELINE}^{commit}`]).status !== 0 &&
-  `the history of this checkout does not have ${BASELINE}`;
+  spawnSync('git', ['cat-file', '-e', `${TOO_OLD}^{commit}`]).status !== 0 &&
+  `the history of this checkout does not have ${TOO_OLD}`;
 
 /** The content of a file at a commit. */
 export function releasedText(commit: string, path: string): string {

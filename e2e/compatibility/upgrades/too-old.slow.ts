@@ -1,7 +1,7 @@
 /** Nodes of 0.7.0 and current nodes reject each other, so that neither misreads the other's data. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { missingHistory } from '../../../harness/releases/history.ts';
+import { missingHistory, TOO_OLD } from '../../../harness/releases/history.ts';
 import {
   append,
   type HasUrl,
@@ -15,9 +15,6 @@ import { kill, type Member, processes } from '../../../harness/support/nodes/pro
 import { createStarters } from '../../../harness/support/nodes/starters.ts';
 import { FAST } from '../../../harness/support/nodes/timeouts.ts';
 import { waitFor } from '../../../harness/support/wait.ts';
-
-/** The commit of 0.7.0, the newest release that is too old. */
-const TOO_OLD = '12dad72e';
 
 /** Waits until the master's `/health` gives the version as the reason why this secondary is not Healthy. */
 async function waitForRejection(master: HasUrl, index: number): Promise<void> {
