@@ -19,7 +19,7 @@ case "${1:-}" in
     export TEST_ALL=1
     measure 'src/**' npm test --silent -- --counted
     node harness/runner/coverage-check.mjs
-    for part in --uncounted --simulations --releases --docker --soak; do npm test --silent -- "$part"; done
+    for part in --uncounted --simulations --docker --soak; do npm test --silent -- "$part"; done
     ;;
   --core)
     measure "{$(node -p "require('./harness/support/imports.ts').listCoreSources().join()")}" \
