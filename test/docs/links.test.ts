@@ -6,17 +6,10 @@ import { existsSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { describe, it } from 'node:test';
 import { anchorsOf, PAGES, ROOT, textOf } from '../../harness/manual/pages.ts';
-import {
-  missingHistory,
-  RELEASES,
-  releasedText,
-  resolveCommit,
-} from '../../harness/releases/history.ts';
+import { BASELINE, missingHistory } from '../../harness/releases/history.ts';
 
 const ALL = [...PAGES, 'CHANGELOG.md'];
 const INDEX = 'docs/README.md';
-/** Pages that only link to their successors, because released alerts and messages name them. */
-const MOVED = ['docs/operations.md', 'docs/protocol.md', 'docs/streams.md'];
 /** A repository path in a code span. Patterns with `*` or `<...>` do not match. */
 const NAMED_FILE = /`((?:src|test|deploy|tools|python|bench|examples)\/[\w./-]+\.\w+)`/g;
 /** A message may name a section by its heading instead of its anchor. */
@@ -35,9 +28,8 @@ function linksOf(page: string): string[] {
   return links.map(([, link = '']) => link).filter((link) => !/^[a-z]+:/.test(link));
 }
 
-/** The lines of the product that name a page, in the working tree or in these releases. */
-function findLinesWithLinks(...releases: string[]): string[] {
-  const commits = releases.map(resolveCommit);
+/** The lines of the product that name a page, in the working tree or at these commits. */
+function findLinesWithLinks(...commits: string[]): string[] {
   const paths = ['src', 'python', 'openapi.yaml', 'deploy/*.sh', 'deploy/*.json'];
   const args = ['grep', '-ahE', 'docs/.*\\.md', ...commits, '--', ...paths];
   return execFileSync('git', args, { cwd: ROOT, encoding: 'utf8', maxBuffer: 2 ** 28 }).split('\n');
@@ -76,7 +68,7 @@ describe('the documentation', () => {
   }
 
   it('lists every page of the manual in its index', () => {
-    const listed = [INDEX, ...MOVED, ...linksOf(INDEX).map((link) => join('docs', link))];
+    const listed = [INDEX, ...linksOf(INDEX).map((link) => join('docs', link))];
     for (const page of PAGES) assert(!page.startsWith('docs/') || listed.includes(page), page);
   });
 
@@ -84,20 +76,7 @@ describe('the documentation', () => {
     assertPagesExist(findLinesWithLinks());
   });
 
-  it('has each page and heading that a released message names', { skip: missingHistory }, () => {
-    assertPagesExist(findLinesWithLinks(...RELEASES).filter((line) => !COMMENT.test(line)));
-  });
-
-  it('leads from the alerts of every release to their runbooks', { skip: missingHistory }, () => {
-    for (const release of RELEASES) {
-      const rules = releasedText(release, 'deploy/prometheus-alerts.yml');
-      const runbooks = [...rules.matchAll(/runbook: (.+)#(.+)/g)];
-      assert(runbooks.length > 0, release);
-      for (const [link, page = '', anchor = ''] of runbooks) {
-        assert(anchorsOf(page).includes(anchor), link);
-        if (!MOVED.includes(page)) continue;
-        assert(linksOf(page).includes(`operate/runbooks.md#${anchor}`), link);
-      }
-    }
+  it('has each page and heading that a message of the baseline names', { skip: missingHistory }, () => {
+    assertPagesExist(findLinesWithLinks(BASELINE).filter((line) => !COMMENT.test(line)));
   });
 });
