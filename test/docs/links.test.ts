@@ -76,7 +76,9 @@ describe('the documentation', () => {
     assertPagesExist(findLinesWithLinks());
   });
 
-  it('has each page and heading that a message of the baseline names', { skip: missingHistory }, () => {
+  it('has each page and heading that a message of the baseline names', {
+    skip: missingHistory,
+  }, () => {
     assertPagesExist(findLinesWithLinks(BASELINE).filter((line) => !COMMENT.test(line)));
   });
 });
