@@ -1,4 +1,4 @@
-/** The rules of CONTRIBUTING.md for `test/`, `e2e/` and `harness/`. */
+/** The rules of test/README.md for `test/`, `e2e/` and `harness/`. */
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
