@@ -10,7 +10,6 @@ import { clientOf } from '../../harness/sdk/client/support.ts';
 import {
   daysLater,
   type GatewayRun,
-  listEvents,
   readReadiness,
   senderTo,
   startGateway,
@@ -58,13 +57,11 @@ async function compact(gateway: GatewayRun, node: HasUrl): Promise<void> {
   await waitFor('the trim', async () => (await health(node)).start > length + 1);
 }
 
-/** Restores a backup, and starts a node on it. Returns the node and the notes of `restore`. */
+/** Restores a backup, and starts a node on it. */
 async function restore(t: TestContext, backup: string, env = {}) {
   const DATA_DIR = newDirectory(t);
-  const run = runCommand(t, [], ['restore', backup, DATA_DIR]);
-  await run.succeeded();
-  const node = await processes.startMaster(t, [], { DATA_DIR, ...env });
-  return { node, notes: run.errors };
+  await runCommand(t, [], ['restore', backup, DATA_DIR]).succeeded();
+  return await processes.startMaster(t, [], { DATA_DIR, ...env });
 }
 
 const listBackups = (root: string) => fs.readdirSync(root).sort();
@@ -93,7 +90,7 @@ for (const [name, startBackup] of [
       await senderTo(gateway)('POST', '/chat', 'tuesday');
       await compact(gateway, master);
       await startBackup(t, master, root).succeeded();
-      const { node } = await restore(t, join(root, listBackups(root)[1] as string));
+      const node = await restore(t, join(root, listBackups(root)[1] as string));
       const { text } = await senderTo(await startGateway(t, [node]))('GET', '/chat');
       assert.equal(text, 'monday,tuesday');
     });
@@ -139,9 +136,10 @@ describe('a backup of streams', { concurrency: 2 }, () => {
     await assertRejected(t, [master], path, 1, message);
   });
 
-  it('that is eight days old restores whole with --renew-lifetimes', async (t) => {
+  it('that is eight days old restores whole, although its lifetime is a week', async (t) => {
+    const week = ['--lifetime', '7d'];
     const { master } = await startCluster(t, { count: 0 });
-    const gateway = await startGateway(t, [master], GARBAGE);
+    const gateway = await startGateway(t, [master], [...GARBAGE, ...week]);
     await senderTo(gateway)('PUT', '/in-snapshot', 'one');
     await compact(gateway, master);
     await senderTo(gateway)('PUT', '/after-snapshot', 'two');
@@ -149,14 +147,12 @@ describe('a backup of streams', { concurrency: 2 }, () => {
     const path = newBackupPath(t);
     await backUp(t, [master], path);
 
-    const { node, notes } = await restore(t, path, daysLater(8));
-    assert.match(notes, /--renew-lifetimes/);
-    await stopGateway(await startGateway(t, [node], ['--renew-lifetimes'], daysLater(8)));
-    const restored = await startGateway(t, [node], [], daysLater(8));
+    const node = await restore(t, path, daysLater(8));
+    const restored = await startGateway(t, [node], week, daysLater(8));
     const read = async (stream: string) => (await senderTo(restored)('GET', stream)).text;
     assert.deepEqual([await read('/in-snapshot'), await read('/after-snapshot')], ['one', 'two']);
     assert.equal((await senderTo(restored)('GET', '/ttl')).summary, '404 no-stream');
-    assert.deepEqual(listEvents(restored, 'streams-overdue'), []);
+    assert.equal((await readReadiness(restored)).status, 'ok');
   });
 
   it('moves the streams of a shared log to a new cluster, and the jobs stay', async (t) => {
@@ -175,7 +171,7 @@ describe('a backup of streams', { concurrency: 2 }, () => {
     const path = newBackupPath(t);
     await backUp(t, [master], path);
 
-    const { node } = await restore(t, path);
+    const node = await restore(t, path);
     await runCommand(t, [node], ['consumers', 'delete', 'mailer']).succeeded();
     const moved = await startGateway(t, [node], [...GARBAGE, '--drop-foreign']);
     await compact(moved, node);

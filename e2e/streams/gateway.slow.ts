@@ -318,7 +318,7 @@ describe('replicated-log streams', () => {
   });
 
   it('expires an idle stream, and returns 404 to its waiting reader', async (t) => {
-    const send = await startAndConnect(t, ['--lifetime', '1', '--long-poll', '600']);
+    const send = await startAndConnect(t, ['--lifetime', '1s', '--long-poll', '600']);
     await send('PUT', '/kept', null, { 'stream-ttl': '600' });
     await send('PUT', '/a');
     assert.equal((await send('GET', '/a?offset=now&live=long-poll')).summary, '404 no-stream');
@@ -373,6 +373,8 @@ describe('replicated-log streams', () => {
     const { master } = await startCluster(t, { count: 1, master: { API_TOKEN: 'of-the-nodes' } });
     const starts = [
       [['--cors', 'example.com'], {}, 64, /--cors takes origins/],
+      [['--lifetime', '7'], {}, 64, /--lifetime must be a duration with a unit/],
+      [['--lifetime', '0.5'], {}, 64, /--lifetime must be a duration with a unit/],
       [[], { STREAMS_READ_TOKEN: 'reads' }, 64, /needs STREAMS_TOKEN/],
       [['--port', new URL(master.url).port], {}, 69, /cannot listen .* EADDRINUSE/],
       [[], { API_TOKEN: 'wrong' }, 1, /401 unauthorized/],

@@ -1,5 +1,6 @@
-/** Gateways with a new `--lifetime`, with and without `--renew-lifetimes`. */
+/** Which streams a gateway keeps, renews and lets expire. */
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import {
   daysLater,
@@ -11,10 +12,24 @@ import {
   stopGateway,
   untilLogged,
 } from '../../harness/streams/gateway.ts';
-import { messages } from '../../harness/support/http/client.ts';
+import { runCommand } from '../../harness/support/command.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
+import { type HasUrl, messages } from '../../harness/support/http/client.ts';
 import { startCluster } from '../../harness/support/nodes/local.ts';
 import { freePort } from '../../harness/support/nodes/port.ts';
+import { kill, processes } from '../../harness/support/nodes/processes.ts';
 import { waitFor } from '../../harness/support/wait.ts';
+import { FIXTURES, openFixture } from '../stored-data/fixtures.ts';
+import type { StoredMembers } from '../stored-data/members.ts';
+
+const DAY_MS = 86_400_000;
+const WEEK = ['--lifetime', '7d'];
+
+/** The lifetime of each renewal in the log, in ms. */
+async function listRenewals(node: HasUrl): Promise<number[]> {
+  const renewals = (await messages(node)).join().matchAll(/"op":"renew","lifetimeMs":(\d+)/g);
+  return [...renewals].map(([, ms]) => Number(ms));
+}
 
 /** A node with two streams of this lifetime, one stream with a TTL of a day, and no gateway. */
 async function storeStreams(t: TestContext, lifetime: string) {
@@ -27,64 +42,99 @@ async function storeStreams(t: TestContext, lifetime: string) {
   return master;
 }
 
-describe('a gateway without --renew-lifetimes', { concurrency: 2 }, () => {
+describe('a gateway without --lifetime', { concurrency: 2 }, () => {
+  it('creates streams that do not expire', async (t) => {
+    const { master } = await startCluster(t, { count: 0 });
+    await senderTo(await startGateway(t, [master]))('PUT', '/a');
+    assert.match(`${(await messages(master))[0]}`, /"op":"create".*"lifetimeMs":0,/);
+  });
+
+  it('serves the streams of the last release a month later, except those with a TTL', async (t) => {
+    const commit = FIXTURES.elected.at(-1) as string;
+    const { root, ageMs, expected } = openFixture<StoredMembers>(t, 'elected', commit);
+    const clock = daysLater(30 - ageMs / DAY_MS);
+    const DATA_DIR = newDirectory(t);
+    await runCommand(t, [], ['restore', join(root, `${expected.voters[0]}`), DATA_DIR]).succeeded();
+    const master = await processes.startMaster(t, [], { DATA_DIR, ...clock });
+    const send = senderTo(await startGateway(t, [master], [], clock));
+    for (const folder of ['/in-snapshot', '/after-snapshot']) {
+      assert.equal((await send('GET', `${folder}/closed`)).text, 'abz');
+      assert.equal((await send('GET', `${folder}/bytes`)).summary, '404 no-stream');
+    }
+    assert.equal((await listRenewals(master)).at(-1), 0);
+  });
+
+  it('renews the streams that a gateway with a lifetime creates beside it', async (t) => {
+    const { master } = await startCluster(t, { count: 0 });
+    const gateway = await startGateway(t, [master]);
+    await senderTo(await startGateway(t, [master], WEEK))('PUT', '/a');
+    await untilLogged(gateway, 'streams-renewed');
+    assert.deepEqual(await listRenewals(master), [0]);
+    assert.equal((await readReadiness(gateway)).status, 'ok');
+  });
+
+  it('serves overdue streams from a log that is too full for their renewal', async (t) => {
+    const DATA_DIR = newDirectory(t);
+    const before = await processes.startMaster(t, [], { DATA_DIR });
+    const text = 'x'.repeat(3_000_000);
+    const writer = await startGateway(t, [before], WEEK);
+    await senderTo(writer)('PUT', '/a', text);
+    await stopGateway(writer);
+    await kill(before);
+    const env = { DATA_DIR, MAX_LOG_BYTES: '2097152', ...daysLater(8) };
+    const master = await processes.startMaster(t, [], env);
+    const send = senderTo(await startGateway(t, [master], [], daysLater(8)));
+    assert.equal((await send('GET', '/a')).text.length, text.length);
+    assert.equal((await send('POST', '/a', 'more')).summary, '507 log-full');
+    assert.deepEqual(await listRenewals(master), []);
+  });
+});
+
+describe('a gateway with --lifetime', { concurrency: 2 }, () => {
   it('is degraded while streams expire sooner than its --lifetime says', async (t) => {
-    const master = await storeStreams(t, '7d');
-    const gateway = await startGateway(t, [master], ['--lifetime', '0']);
+    const { master } = await startCluster(t, { count: 0 });
+    const gateway = await startGateway(t, [master], ['--lifetime', '30d']);
+    await senderTo(await startGateway(t, [master], WEEK))('PUT', '/a');
     await untilLogged(gateway, 'streams-shorter-lifetime');
     const [warning] = listEvents(gateway, 'streams-shorter-lifetime');
-    assert.deepEqual([warning?.level, warning?.streams], ['warn', 2]);
-    assert.match((await readReadiness(gateway)).reason, /--renew-lifetimes/);
-    assert.doesNotMatch((await messages(master)).join('\n'), /"op":"renew"/);
+    assert.deepEqual([warning?.level, warning?.streams], ['warn', 1]);
+    assert.match((await readReadiness(gateway)).reason, /the same --lifetime/);
+    assert.deepEqual(await listRenewals(master), []);
 
-    await startGateway(t, [master], ['--lifetime', '0', '--renew-lifetimes']);
+    await startGateway(t, [master], ['--lifetime', '30d']);
     await waitFor('the warning to end', async () => (await readReadiness(gateway)).status === 'ok');
   });
 
   it('logs how many streams expire, but not those that expired before its start', async (t) => {
     const master = await storeStreams(t, '7d');
-    const first = await startGateway(t, [master], ['--lifetime', '1']);
+    const first = await startGateway(t, [master], ['--lifetime', '1s']);
     for (const path of ['/c', '/d', '/e']) await senderTo(first)('PUT', path);
     const countExpired = () =>
       listEvents(first, 'streams-expired').reduce((sum, { streams }) => sum + streams, 0);
     await waitFor('three expiries', () => countExpired() >= 3);
-    const second = await startGateway(t, [master]);
+    const second = await startGateway(t, [master], WEEK);
     assert.deepEqual((await readReadiness(second)).status, 'ok');
     await Promise.all([first, second].map(stopGateway));
     assert.equal(countExpired(), 3);
-    assert.doesNotMatch(second.run.output, /streams-expired|streams-overdue/);
+    assert.doesNotMatch(second.run.output, /streams-expired|streams-renewed/);
   });
 
-  it('is degraded if streams have expired while no gateway was running', async (t) => {
-    const master = await storeStreams(t, '7d');
-    const gateway = await startGateway(t, [master], [], daysLater(8));
-    const [warning] = listEvents(gateway, 'streams-overdue');
-    assert.deepEqual([warning?.level, warning?.streams], ['warn', 2]);
-    assert.match((await readReadiness(gateway)).reason, /restore it again.*--renew-lifetimes/);
-  });
-
-  it('does not warn about streams that have expired during its restart', async (t) => {
-    const master = await storeStreams(t, '7d');
-    const gateway = await startGateway(t, [master], [], daysLater(7.7 + 1 / 1440));
-    assert.equal((await readReadiness(gateway)).status, 'ok');
-  });
-});
-
-describe('a gateway with --renew-lifetimes', { concurrency: 2 }, () => {
-  it('writes the renewal before the command of any request that arrives during its start', async (t) => {
+  it('renews overdue streams before the command of any request that arrives during its start', async (t) => {
     const master = await storeStreams(t, '7d');
     const stored = (await messages(master)).length;
     const port = await freePort();
     const send = senderTo({ url: `http://127.0.0.1:${port}` });
-    runStreams(t, [master], ['--renew-lifetimes', '--port', `${port}`], daysLater(8));
+    runStreams(t, [master], [...WEEK, '--port', `${port}`], daysLater(8));
     const sendSoon = (...request: Parameters<typeof send>) =>
       waitFor('the gateway', () => send(...request).catch(() => false as const));
     await Promise.all([sendSoon('GET', '/a'), sendSoon('POST', '/b', 'more')]);
     assert.match(`${(await messages(master))[stored]}`, /^streams\/4 .*\[\[\{"op":"renew"/);
   });
 
-  it('is degraded if it has shortened lifetimes', async (t) => {
-    const gateway = await startGateway(t, [await storeStreams(t, '0')], ['--renew-lifetimes']);
+  it('is degraded if --renew-lifetimes has shortened lifetimes', async (t) => {
+    const master = await storeStreams(t, '0');
+    const gateway = await startGateway(t, [master], [...WEEK, '--renew-lifetimes']);
+    await untilLogged(gateway, 'streams-lifetimes-shortened');
     const events = ['streams-renewed', 'streams-lifetimes-shortened'].flatMap((event) =>
       listEvents(gateway, event).map(({ level, streams }) => [level, streams]),
     );

@@ -1,7 +1,7 @@
 /** Bugs with which a streams gateway loses streams, or hides that it is about to. */
 import type { FeatureBugs } from './mutant.ts';
 
-const RENEWS = 'A restore with `--renew-lifetimes` keeps every stream without its own expiry';
+const RENEWS = 'A restore keeps every stream without its own expiry';
 
 export const STREAMS_BUGS: FeatureBugs = {
   'src/lib/streams/state-machine.ts': {
@@ -15,17 +15,23 @@ export const STREAMS_BUGS: FeatureBugs = {
       guarantee: 'A gateway logs how many streams expire',
     },
   },
-  'src/lib/streams/gateway.ts': {
-    'streams: the flag renews nothing': {
-      text: 'if (options.renewsLifetimes)',
-      replacement: 'if (false)',
+  'src/lib/streams/renewal.ts': {
+    'streams: a starting gateway renews nothing': {
+      text: ' || isRenewalDueAtStart(replayed, options)',
       guarantee: RENEWS,
+    },
+  },
+  'src/lib/streams/expiry.ts': {
+    'streams: shorter lifetimes cause no warning': {
+      text: 'streams > 0',
+      replacement: 'false',
+      guarantee: 'A gateway warns if streams expire sooner than its `--lifetime` says',
     },
   },
   'src/lib/streams/lifetime-counts.ts': {
     'streams: no lifetime counts as shorter than 0': {
       text: 'otherMs === 0 || ',
-      guarantee: 'A gateway warns if streams expire sooner than its `--lifetime` says',
+      guarantee: 'A gateway without `--lifetime` lets no stream expire unasked',
     },
   },
 };

@@ -15,7 +15,7 @@ import {
 } from '../../../harness/streams/gateway.ts';
 import { explainWith, waitFor } from '../../../harness/support/wait.ts';
 import { BACKUP_DAY, RESTORE_DAY } from './calendar.ts';
-import { assertStated, findCode } from './manual.ts';
+import { assertStated } from './manual.ts';
 import { BACKUP_DIR, Site } from './site.ts';
 import {
   buildCreateHeaders,
@@ -40,11 +40,11 @@ interface Stream {
   readonly usedOn: number;
 }
 
-async function startGateway(site: Site, flags = ''): Promise<GatewayRun> {
+async function startGateway(site: Site): Promise<GatewayRun> {
   const [command] = /replicated-log streams [^/]+/.exec(findBlock('replicated-log streams ')) ?? [];
   assert.equal(command, `replicated-log streams --lifetime ${LIFETIME_DAYS}d`);
   const env = { ...site.machine.settings, ...site.calendar.env };
-  const run = site.machine.run(`exec ${command} --port 0 ${flags}`, env);
+  const run = site.machine.run(`exec ${command} --port 0`, env);
   await untilLogged({ run }, 'streams-loaded').catch(explainWith(async () => run.errors));
   return { url: `http://127.0.0.1:${listEvents({ run }, 'listening')[0].port}`, run };
 }
@@ -157,8 +157,7 @@ export async function runStreams(t: TestContext): Promise<void> {
   await site.step('restores and renews the streams of day 50', async () => {
     await stopGateway(gateway);
     await site.restore();
-    const renewal = findCode(STREAMS, 'replicated-log streams --renew');
-    gateway = await startGateway(site, renewal.replace('replicated-log streams', ''));
+    gateway = await startGateway(site);
     await untilLogged(gateway, 'streams-renewed');
     streams = new Map(backedUp);
     expiredCount = 0;
@@ -175,7 +174,7 @@ export async function runStreams(t: TestContext): Promise<void> {
     await stopGateway(gateway);
     gateway = await startGateway(site);
     expiredCount = 0;
-    assert.deepEqual(listEvents(gateway, 'streams-overdue'), []);
+    assert.deepEqual(listEvents(gateway, 'streams-renewed'), []);
   });
 
   await site.step('has every other stream whole, without the later appends', async () => {

@@ -40,7 +40,9 @@ export interface Stream {
  * A read is recorded in the log only after this fraction of the idle timeout. Expiry is delayed by
  * the same fraction to compensate.
  */
-const SLACK = 0.1;
+export const SLACK = 0.1;
+/** The lifetime of a stream that does not expire. */
+export const NEVER = 0;
 
 /** When the stream expires unless it is used, in Unix ms; Infinity for never. */
 export function expiryTime({ expiresAt, idleMs, usedAt, state }: Stream): number {

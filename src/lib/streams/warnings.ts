@@ -10,9 +10,7 @@ const WARNINGS = {
   'streams-nearly-full':
     "the streams take 90% or more of their limit, at which writes get 507; delete streams, or raise --max-bytes and the nodes' MAX_LOG_BYTES",
   'streams-shorter-lifetime':
-    'some streams expire sooner than --lifetime says, because they were created with a shorter one; to keep them, give all gateways this --lifetime, and start one with --renew-lifetimes',
-  'streams-overdue':
-    'streams had expired while no gateway was running, and were deleted at the start; if the log is from a backup, restore it again, and start the first gateway with --renew-lifetimes. Otherwise restart this gateway to end the warning',
+    'some streams expire sooner than --lifetime says, because another gateway has a shorter one; give all gateways the same --lifetime, and restart them',
   'streams-lifetimes-shortened':
     '--renew-lifetimes has shortened the lifetime of streams; to undo that, start again with the longer --lifetime. Otherwise restart this gateway without the flag',
   'streams-retention-set':

@@ -6,8 +6,10 @@ import { waitFor } from '../../../harness/support/wait.ts';
 import type { ReplicatedLogClient, TailOptions } from '../../../src/client.ts';
 import { type Connect, LogTailer } from '../../../src/lib/streams/log-tailer.ts';
 import { LAG_MS } from '../../../src/lib/streams/read-route.ts';
+import type { Renewal } from '../../../src/lib/streams/renewal.ts';
 
-const HOOKS = { prepare: async () => {}, onLoaded: () => {}, onNoSnapshot: () => {} };
+const NO_RENEWAL = { isDue: false, complete: async () => {} } as unknown as Renewal;
+const HOOKS = { createRenewal: () => NO_RENEWAL, onLoaded: () => {}, onNoSnapshot: () => {} };
 
 /** Runs a tailer on a fake cluster with an empty log. */
 async function consumerOn(t: TestContext, log: { logId: string; epoch: number }) {
