@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { resolve } from 'node:path';
+import { PRIVATE_FILE_MODE } from './file-modes.ts';
 import { IS_WINDOWS } from './os.ts';
 
 /** The kernel's limit is 108 bytes on Linux and 104 elsewhere, including the terminating NUL. */
@@ -48,7 +49,7 @@ function openPipeDirectory(directory: string): SocketDirectory {
   const { ino } = fs.statSync(directory, { bigint: true });
   return {
     pathOf: (name) => `\\\\.\\pipe\\replicated-log-${ino}-${name}`,
-    publish: (name) => fs.writeFileSync(resolve(directory, name), ''),
+    publish: (name) => fs.writeFileSync(resolve(directory, name), '', { mode: PRIVATE_FILE_MODE }),
     close: () => {},
   };
 }

@@ -96,9 +96,8 @@ export class CheckpointWriter {
   /** A copy made with hard links (`cp -al`) shares the file, and must keep its own checkpoint. */
   #open(): number {
     const { disk } = this.#directory;
-    const path = this.#directory.pathOf(CHECKPOINT_NAME);
     const flags = constants.O_WRONLY | constants.O_CREAT;
-    const fd = disk.openSync(path, flags);
+    const fd = this.#directory.openFile(CHECKPOINT_NAME, flags);
     let isShared = true;
     try {
       isShared = disk.fstatSync(fd).nlink > 1;
@@ -106,8 +105,8 @@ export class CheckpointWriter {
       if (isShared) closeQuietly(disk, fd);
     }
     if (!isShared) return fd;
-    disk.unlinkSync(path);
-    return disk.openSync(path, flags);
+    disk.unlinkSync(this.#directory.pathOf(CHECKPOINT_NAME));
+    return this.#directory.openFile(CHECKPOINT_NAME, flags);
   }
 
   /**

@@ -38,7 +38,7 @@ export const EXIT_CANNOT_WRITE = 73;
 export const EXIT_IO = 74;
 /** Another process has locked the directory. */
 export const EXIT_IN_USE = 75;
-/** The directory belongs to a cluster with different members, which is a configuration error. */
+/** A configuration error: the directory has different members, is a backup, or is above a log. */
 export const EXIT_OTHER_MEMBERS = 78;
 
 export class StorageError extends Error {

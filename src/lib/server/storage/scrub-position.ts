@@ -39,7 +39,7 @@ export class ScrubPosition {
     const { disk } = this.#directory;
     try {
       const flags = constants.O_WRONLY | constants.O_CREAT;
-      const fd = disk.openSync(this.#directory.pathOf(NAME), flags);
+      const fd = this.#directory.openFile(NAME, flags);
       try {
         writeAll(disk, fd, Buffer.from(line), 0);
         this.#saved = next;

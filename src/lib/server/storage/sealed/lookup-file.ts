@@ -213,7 +213,7 @@ export class LookupFileWriter {
     this.#directory = directory;
     this.#head = head;
     this.#fences = new Uint32Array(FENCE * Math.ceil(countRows(head.members) / head.pageRows));
-    this.fd = directory.disk.openSync(directory.pathOf(this.temporaryName), 'w+');
+    this.fd = directory.openFile(this.temporaryName, 'w+');
   }
 
   write(rows: Uint32Array): void {
