@@ -24,8 +24,6 @@ import {
   messages,
   mustAppend,
   request,
-  setFaults,
-  untilHealth,
 } from '../../harness/support/http/client.ts';
 import { ConsumerAt } from '../../harness/support/http/consumers.ts';
 import { startProxy } from '../../harness/support/http/http-proxy.ts';
@@ -165,34 +163,6 @@ describe('replicated-log backup', { concurrency: 2 }, () => {
     await appendBatches(master, 'a', 12);
     const proxy = await startInterruptingProxy(t, master, 2, () => new Promise(() => {}));
     assert.equal((await backUp(t, [proxy], newBackupPath(t))).added, 120);
-  });
-
-  it('copies only committed messages and warns, if no majority confirms the end', async (t) => {
-    const { master, s1 } = await startCluster(t, { count: 1 });
-    await mustAppend(master, { message: 'committed' });
-    await untilHealth(s1, { committed: 1 });
-    await setFaults(s1, { delayMs: 600_000 });
-    await mustAppend(master, { message: 'not committed', w: 1 });
-    for (const node of [master, s1]) {
-      const run = startBackup(t, [node], [newBackupPath(t), '--json', '--timeout', '1']);
-      const { length, confirmed } = JSON.parse(await run.succeeded());
-      assert.deepEqual({ length, confirmed }, { length: 1, confirmed: false });
-      assert.match(run.errors, /no master has confirmed that .* is up to date/);
-    }
-  });
-
-  it('warns if it copies consumers from another node than the master', async (t) => {
-    const { master, s1 } = await startCluster(t, { count: 1 });
-    await mustAppend(master, { message: 'a' });
-    await untilHealth(s1, { committed: 1 });
-    const warns = async (nodes: HasUrl[]) => {
-      const run = startBackup(t, nodes, [newBackupPath(t)]);
-      await run.succeeded();
-      return run.errors.includes('include the master in --nodes');
-    };
-    assert.equal(await warns([s1]), false);
-    await new ConsumerAt(master, 'mailer').create({});
-    assert.deepEqual([await warns([s1]), await warns([s1, master])], [true, false]);
   });
 
   it('exits with 69, and writes no empty backup, if a restarted node knows no commit index', async (t) => {

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
+import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
 import {
   appendBatches,
@@ -18,17 +19,19 @@ import { startCluster } from '../../harness/support/nodes/local.ts';
 import { ConsumerReplica } from '../../src/lib/server/consumers/table/replica.ts';
 import { findFloor } from '../../src/lib/server/consumers/table/state.ts';
 import { seededRandom } from '../../src/lib/server/runtime/random.ts';
+import { containsLog } from '../../src/lib/server/storage/directory.ts';
 import { openStorage } from '../../src/lib/server/storage/storage.ts';
 
 const NODE_OPTIONS = `--import=${new URL('faulty-disk.mjs', import.meta.url).href}`;
 /** How many points of a run each fault is tried at. The release check tries them all. */
 const POINTS = { kill: 7, ENOSPC: 3, EIO: 3 };
 
-/** What a node would find in a copy of the directory. */
+/** What a restore would find in a copy of the directory. */
 async function open(t: TestContext, path: string) {
   const copy = newBackupPath(t);
   copyDirectory(path, copy);
   const storage = await openStorage(copy, {
+    isBackup: true,
     fsync: 'never',
     onSynced() {},
     onFailed: assert.ifError,
@@ -104,6 +107,8 @@ it('never passes a killed first backup for a whole one, and the next run continu
   for (const FAULT_AT of pickPoints(Number(counted.errors), 5)) {
     const path = newBackupPath(t);
     await startBackup(t, [master], [path], { NODE_OPTIONS, FAULT_AT }).ended;
+    const hasMessages = containsLog(path) && (await open(t, path)).texts.length > 0;
+    assert(!hasMessages || fs.existsSync(join(path, 'is-backup')), `at call ${FAULT_AT}`);
     const { code } = await runCommand(t, [], ['verify', path]).ended;
     if (code !== 0) await backUp(t, [master], path);
     const finished = { texts: all, isComplete: true, positions: [] };

@@ -21,8 +21,8 @@ import { waitFor } from '../../harness/support/wait.ts';
  * Starts an application, backs it up twice, verifies the backup, and lets the application continue. Two
  * handlers stay in flight; the backup has the job of only the first.
  */
-async function startBackedUp(t: TestContext, ids: readonly string[], environment = {}) {
-  const application = await BusyApplication.start(t, ids, environment);
+async function startBackedUp(t: TestContext, ids: readonly string[]) {
+  const application = await BusyApplication.start(t, ids);
   const members = application.members as [Member, Member, Member];
   const path = newBackupPath(t);
   await backUp(t, members, path);
@@ -121,29 +121,6 @@ for (const [kind, ids] of Object.entries({ 'a fixed': FIXED, 'an elected': ELECT
       await copy.accountFor(saved);
       await application.accountFor(application.jobs);
     });
-
-    for (const source of ['a backup', "a node's directory"]) {
-      it(`after a restore by copying ${source}`, async (t) => {
-        const tokens = { CLUSTER_TOKEN: 'the-token-before-the-restore' };
-        const { application, members, reader, path, saved } = await startBackedUp(t, ids, tokens);
-        const master = await application.cluster.master();
-        await application.stopClients();
-        await reader.kill();
-        if (source !== 'a backup') {
-          await master.kill();
-          rmSync(path, { recursive: true });
-          copyDirectory(master.directory, path);
-          for (const name of ['members', 'members.json', 'disk.json'])
-            rmSync(join(path, name), { force: true });
-        }
-        await application.loseMembers([...members, reader]);
-        for (const { directory } of members) copyDirectory(path, directory);
-        tokens.CLUSTER_TOKEN = 'the-token-after-the-restore';
-        await application.startMembers([...members, reader]);
-        application.startClients();
-        await application.accountFor(saved);
-      });
-    }
   });
 }
 

@@ -9,8 +9,9 @@ import {
   describeFiles,
   newBackupPath,
   readEntries,
-  restore,
+  restoreInProcess,
   runRestore,
+  startCopy,
 } from '../../harness/backup/support.ts';
 import { clientOf } from '../../harness/sdk/client/support.ts';
 import { flipBit, indexPaths } from '../../harness/server/storage/sealed-support.ts';
@@ -37,11 +38,6 @@ async function startSource(t: TestContext, batches = 4, environment = {}) {
   return { cluster, master, consumer, source: cluster.directory('master') };
 }
 
-async function restoreInProcess(backup: string, paths: string[]) {
-  const prepared = await prepareRestore({ backup, paths, onProgress: ignore });
-  return writeRestore(prepared, new AbortController().signal);
-}
-
 describe('restore', () => {
   for (const FSYNC of ['always', 'never']) {
     it(`keeps the entries and tags of a trimmed, torn log with FSYNC=${FSYNC}`, async (t) => {
@@ -65,7 +61,7 @@ describe('restore', () => {
         });
         const { damaged, notes } = await verifyDirectory(path);
         assert.deepEqual([damaged, notes, describeFiles(source)], [[], [], before]);
-        const { master: restored } = await restore(t, path, ['master']);
+        const restored = await startCopy(t, path);
         assert.deepEqual(await readEntries(restored), entries);
         assert.equal((await request(`${restored.url}/messages?tags=batch-7`)).body.length, 10);
         assert.deepEqual(restored.process.events('index-built'), []);
@@ -93,7 +89,7 @@ describe('restore', () => {
     await master.stop();
     const path = newBackupPath(t);
     await restoreInProcess(source, [path]);
-    const client = clientOf([(await restore(t, path, ['master'])).master], { signal: t.signal });
+    const client = clientOf([await startCopy(t, path)], { signal: t.signal });
     await client.append('next');
     await assert.rejects(
       async () => {
@@ -115,7 +111,7 @@ describe('restore', () => {
     }
     for (const path of [newBackupPath(t), newBackupPath(t)]) {
       await restoreInProcess(backup, [path]);
-      const restored = new ConsumerAt((await restore(t, path, ['master'])).master);
+      const restored = new ConsumerAt(await startCopy(t, path));
       const deliveries = await restored.take({ max: 1 });
       assert.equal(deliveries[0]?.idempotencyKey, earlier[0]?.idempotencyKey);
       await restored.take({ max: 0, ack: idsOf(earlier) });
@@ -147,7 +143,7 @@ describe('restore', () => {
     await assertFails(1, /same directory/, backup, path, `${path}/`);
     await assertFails(1, /is inside/, backup, join(backup, 'inner'));
     await assertFails(64, /at least one directory/, backup);
-    await assertFails(64, /--log-id must be/, backup, path, '--log-id', '');
+    await assertFails(64, /--log-id must be/, backup, path, '--log-id', 'a b');
     await assertFails(66, /does not exist/, newBackupPath(t), path);
     await assertFails(73, /ENOTDIR/, backup, path, cluster.file('master'));
     flipBit(cluster.file('master'), 5000);

@@ -1,6 +1,5 @@
 /** A backup restores the log and its consumers, whichever cluster it came from. */
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import {
   appendBatches,
@@ -8,7 +7,9 @@ import {
   backUp,
   newBackupPath,
   readEntries,
+  removeMark,
   restore,
+  startCopy,
   startInterruptingProxy,
 } from '../../harness/backup/support.ts';
 import { runCommand } from '../../harness/support/command.ts';
@@ -93,14 +94,17 @@ describe('a backup', { concurrency: 3 }, () => {
 
     const { master } = await restore(t, path, ELECTED);
     assert.deepEqual(await readEntries(master), await readEntries(source));
-    const [before, after] = await Promise.all(
-      [source, master].map(({ url }) => request(`${url}/messages`)),
-    );
-    assert.equal(after?.headers.get('log-position'), before?.headers.get('log-position'));
     const restored = new ConsumerAt(master);
     await restored.until({ paused: true });
     await restored.resume();
     assert.deepEqual(seqsOf(await restored.take({ max: 10 })), [4]);
+
+    // A position names the log id, which a restore changes.
+    const copy = await startCopy(t, removeMark(path));
+    const [before, after] = await Promise.all(
+      [source, copy].map(({ url }) => request(`${url}/messages`)),
+    );
+    assert.equal(after?.headers.get('log-position'), before?.headers.get('log-position'));
   });
 
   it('of an empty log keeps its consumers, and can be continued', async (t) => {
@@ -110,17 +114,9 @@ describe('a backup', { concurrency: 3 }, () => {
     assert.equal((await backUp(t, [source], path)).length, 0);
     const { master } = await restore(t, path, ELECTED);
     await assertStatus('200 ok', new ConsumerAt(master).get());
-    await mustAppend(master, { message: 'a' });
-    assert.equal((await backUp(t, [master], path)).added, 1);
+    await mustAppend(source, { message: 'a' });
+    assert.equal((await backUp(t, [source], path)).added, 1);
     assert.deepEqual(await messages((await restore(t, path, ['master'])).master), ['a']);
-  });
-
-  it('that was copied one level too deep makes the node warn', async (t) => {
-    const { master: source } = await startCluster(t, { count: 0 });
-    const cluster = processes.newDiskCluster(t);
-    await backUp(t, [source], join(cluster.directory('master'), 'backup'));
-    const master = await cluster.start('master');
-    assert.match(String(master.events('log-in-subdirectory')[0]?.advice), /master.backup has one/);
   });
 
   it('is not continued from a cluster that an older backup has restored', async (t) => {
@@ -131,7 +127,7 @@ describe('a backup', { concurrency: 3 }, () => {
     await backUp(t, [source], older);
     await mustAppend(source, { message: 'only in the newer backup' });
     await backUp(t, [source], newer);
-    const { master } = await restore(t, older, ['master']);
+    const master = await startCopy(t, removeMark(older));
     const lacks = /has a message at seq 2 that the cluster lacks/;
     await assertRejected(t, [master], newer, 1, lacks);
     await mustAppend(master, { messages: ['b', 'c'] });

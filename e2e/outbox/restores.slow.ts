@@ -1,6 +1,7 @@
 /** Which rows a relay sends again when the log is restored or replaced. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { removeMark } from '../../harness/backup/support.ts';
 import { OutboxRig, sharePostgres } from '../../harness/support/outbox.ts';
 import { skipWithoutPostgres } from '../../harness/support/postgres.ts';
 import { range } from '../../harness/support/range.ts';
@@ -158,10 +159,10 @@ describe('an outbox at another log', { skip: skipWithoutPostgres, concurrency: 2
     assert.deepEqual(await rig.relayAll(), ['a', 'b']);
   });
 
-  test('notices a restore by copying while the log is shorter than before', async (t) => {
+  test('notices an older copy with the same log id while the log is shorter than before', async (t) => {
     const rig = await OutboxRig.start(t, postgres.url);
     await rig.relayAll(['a']);
-    const DATA_DIR = await rig.backUp();
+    const DATA_DIR = removeMark(await rig.backUp());
     await rig.relayAll(['b', 'c']);
     await rig.replaceLog({ env: { DATA_DIR } });
     assert.deepEqual(await rig.relayAll(['d']), ['a', 'b', 'c', 'd']);

@@ -1,8 +1,8 @@
 /** The table of checkpoints, and a log that no longer continues a checkpoint. */
 import assert from 'node:assert/strict';
-import { cpSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
-import { newDirectory } from '../../harness/support/directory.ts';
+import { removeMark } from '../../harness/backup/support.ts';
 import { sharePostgres } from '../../harness/support/outbox.ts';
 import { skipWithoutPostgres } from '../../harness/support/postgres.ts';
 import { waitFor } from '../../harness/support/wait.ts';
@@ -58,10 +58,9 @@ describe('the checkpoint of a read model', { skip: skipWithoutPostgres, concurre
   });
 
   test('reports an older copy of the log, which has the same id', async (t) => {
-    const copy = newDirectory(t);
     const rig = await startRig(t, postgres.url);
     await rig.append(1);
-    cpSync(await rig.base.backUp(), copy, { recursive: true });
+    const copy = removeMark(await rig.base.backUp());
     await applyAll(rig, 2);
     await rig.base.replaceLog({ env: { DATA_DIR: copy } });
     await assertBlocked(rig, 'log-replaced', /restored or replaced/);

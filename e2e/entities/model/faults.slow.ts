@@ -8,6 +8,7 @@ import {
   backUp,
   copyDirectory,
   newBackupPath,
+  removeMark,
   runRestore,
 } from '../../../harness/backup/support.ts';
 import { clientOf, collected } from '../../../harness/sdk/client/support.ts';
@@ -37,7 +38,7 @@ describe('random calls under faults match a sequential model', () => {
   }
 });
 
-/** An odd seed restores by copying, which keeps the log id. */
+/** An odd seed starts the members from copies of an unmarked backup, which keep the log id. */
 async function runScenario(t: TestContext, seed: number, members: Members): Promise<void> {
   const { proxies, lost } = await startProxies(t, seed, members);
   const connect = (nodes = proxies) => clientOf(nodes, { signal: t.signal, onRetry() {} });
@@ -80,7 +81,10 @@ async function runScenario(t: TestContext, seed: number, members: Members): Prom
   const directories = members.nodes.map(({ directory }) => directory);
   for (const node of members.nodes) node.wipe();
   if (seed % 2 === 0) await runRestore(t, backup, ...directories);
-  else for (const directory of directories) copyDirectory(backup, directory);
+  else {
+    removeMark(backup);
+    for (const directory of directories) copyDirectory(backup, directory);
+  }
   const restoredAt = workload.now;
   await workload.run(early, async () => {
     await Promise.all(members.nodes.map((node) => node.start()));

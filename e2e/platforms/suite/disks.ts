@@ -87,7 +87,7 @@ check('a backup is taken, continued, verified and restored', async (t) => {
   const { ok, length } = JSON.parse(await runCommand(t, 'verify', backup, '--json'));
   assert.deepEqual([ok, length], [true, MESSAGES.length]);
   const DATA_DIR = chooseDirectory();
-  await fs.promises.cp(backup, DATA_DIR, { recursive: true });
+  await runCommand(t, 'restore', backup, DATA_DIR);
   const restored = await start(t, { env: { DATA_DIR } });
   assertMessages((await restored.client.read()).messages.join(), MESSAGES);
 });

@@ -16,10 +16,19 @@ import { readFrame } from '../server/wire/frame.ts';
 const HEALTH_GRACE_MS = 1000;
 /** How long a node may wait for a majority to confirm the end of the log, in seconds. */
 const CONFIRM_WAIT_S = 2;
+/** How long to wait for the master's next heartbeat to each node, and how often to check, in ms. */
+const HEARTBEAT_WAIT_MS = 3000;
+const HEARTBEAT_CHECK_MS = 200;
+/** How far a `Date` header, which has whole seconds, lags behind the node's clock, in ms. */
+const DATE_LAG_MS = 1000;
+/** A pooled connection may lead to a node that has since left its address. */
+const HEALTH_REQUEST = { path: '/health', headers: { connection: 'close' } };
 
 export interface Source {
   readonly url: string;
   readonly health: Health;
+  /** When the node reported its health, by the earlier of its clock and this machine's, in ms since 1970. */
+  readonly time: number;
 }
 
 /**
@@ -34,13 +43,11 @@ export async function listSources(
   const scope = new CancelScope([outer]);
   const sources: Source[] = [];
   const failures: NoAnswerError[] = [];
-  // A pooled connection may lead to a node that has since left its address.
-  const request = { path: '/health', headers: { connection: 'close' } };
   const fetchHealth = (url: string) =>
-    transport.requestJson(scope, url, request, readHealth).then(
-      (health) => {
+    transport.requestJson(scope, url, HEALTH_REQUEST, readTimedHealth).then(
+      (report) => {
         if (sources.length === 0) scope.expireIn(HEALTH_GRACE_MS);
-        sources.push({ url, health });
+        sources.push({ url, ...report });
       },
       (error) => failures.push(new NoAnswerError(error.message, { cause: error, silent: [url] })),
     );
@@ -49,6 +56,30 @@ export async function listSources(
   const rank = ({ health }: Source) => (health.role === 'master' ? health.epoch : -1);
   sources.sort((a, b) => rank(b) - rank(a) || b.health.committed - a.health.committed);
   return { sources, failures };
+}
+
+function readTimedHealth(body: unknown, response: Response): Omit<Source, 'url'> {
+  const nodeTime = Date.parse(response.headers.get('date') ?? '') + DATE_LAG_MS;
+  const now = Date.now();
+  return { health: readHealth(body, response), time: nodeTime < now ? nodeTime : now };
+}
+
+/** Whether the node is a master, and all its secondaries and read replicas respond to it during this call. */
+export async function areAllNodesUp(
+  transport: Transport,
+  scope: CancelScope,
+  url: string,
+): Promise<boolean> {
+  const startedAt = performance.now();
+  for (let waitedMs = 0; waitedMs < HEARTBEAT_WAIT_MS; waitedMs = performance.now() - startedAt) {
+    const [source] = (await listSources(transport, scope, [url])).sources;
+    if (source?.health.role !== 'master') return false;
+    const { secondaries, readers = [] } = source.health;
+    const ages = [...secondaries, ...readers].map(({ lastSeenMsAgo }) => lastSeenMsAgo);
+    if (ages.every((ms) => ms !== null && ms < waitedMs)) return true;
+    await scope.sleep(HEARTBEAT_CHECK_MS);
+  }
+  return false;
 }
 
 /** Whether the node serves linearizable reads, so that a backup has all that was acknowledged before it. */

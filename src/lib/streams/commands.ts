@@ -169,11 +169,6 @@ export function storedBytes(message: string): number {
   return Buffer.byteLength(JSON.stringify(message));
 }
 
-/** Whether a message, given as JSON text, has the prefix of a gateway's commands. */
-export function isGatewayMessage(json: Uint8Array): boolean {
-  return KNOWN_PREFIX.test(String.fromCharCode(...json.subarray(1, PREFIX.length + 2)));
-}
-
 /** The log contains commands from a newer version, which this version would misinterpret. */
 export class UnsupportedFormatError extends Error {}
 
