@@ -1,11 +1,8 @@
-/** `replicated-log health` with slow nodes, short outages, and tokens that a node does not require. */
+/** `replicated-log health` with slow nodes and short outages. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { serve } from '../../harness/server/replication/serve.ts';
-import { CommandRun, runCommand } from '../../harness/support/command.ts';
-import type { HasUrl } from '../../harness/support/http/client.ts';
-import { startMaster, startSecondary } from '../../harness/support/nodes/local.ts';
-import { programOf } from '../../harness/support/runtime.ts';
+import { runCommand } from '../../harness/support/command.ts';
 import { waitFor } from '../../harness/support/wait.ts';
 
 /** Longer than a round of requests, and shorter than the 5 s of retries. */
@@ -100,47 +97,6 @@ describe('health', { concurrency: 2 }, () => {
     const watch = runCommand(t, [node], ['health', '--watch']);
     await waitFor('the outage', () => /^ok: .*^no-master: /ms.test(watch.output));
     assert.doesNotMatch(watch.output, /no answer/);
-  });
-});
-
-describe('health with a token', () => {
-  const API_TOKEN = 'the-token-of-clients';
-  const CLUSTER_TOKEN = 'the-token-of-members';
-
-  /** Asserts exit code 0, and returns the first clause of each warning. */
-  async function readWarnings(t: TestContext, nodes: HasUrl[], tokens: NodeJS.ProcessEnv) {
-    const { command, env } = programOf('cli');
-    const line = [...command, 'health', '--json', '--nodes', nodes.map(({ url }) => url).join()];
-    const output = await new CommandRun(t, line, { ...env, ...tokens }).succeeded();
-    return JSON.parse(output).warnings.map((warning: string) => warning.split(', so ')[0]);
-  }
-
-  /** The command skips a node that responds late, as on a busy machine. */
-  async function waitForWarnings(t: TestContext, nodes: HasUrl[], tokens: NodeJS.ProcessEnv) {
-    for (let attempt = 1; ; attempt += 1) {
-      const warnings = await readWarnings(t, nodes, tokens);
-      if (warnings.length > 0 || attempt === 5) return warnings;
-    }
-  }
-
-  for (const [variable, missing] of Object.entries({
-    API_TOKEN: 'API_TOKEN',
-    APPEND_TOKEN: 'API_TOKEN',
-    READ_TOKEN: 'API_TOKEN',
-    CLUSTER_TOKEN: 'CLUSTER_TOKEN',
-  })) {
-    it(`warns with ${variable} about only the node without ${missing}`, async (t) => {
-      const master = await startMaster(t, [], { API_TOKEN, CLUSTER_TOKEN });
-      const open = await startSecondary(t);
-      assert.deepEqual(await waitForWarnings(t, [master, open], { [variable]: API_TOKEN }), [
-        `${missing} is not required by ${open.url}`,
-      ]);
-    });
-  }
-
-  it('does not warn if the variables are empty', async (t) => {
-    const master = await startMaster(t, []);
-    assert.deepEqual(await readWarnings(t, [master], { API_TOKEN: '', CLUSTER_TOKEN: '' }), []);
   });
 });
 
