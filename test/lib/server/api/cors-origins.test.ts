@@ -201,7 +201,7 @@ describe('a page of a foreign origin', () => {
       assert.equal(preflight.status, 405, origin);
       const got = await send(`${url}/client`, { headers: { ...host, origin } });
       const rejected = await send(`${url}/cluster`, { headers: { ...host, origin } });
-      assert.deepEqual([got.status, rejected.status], [200, 403], origin);
+      assert.deepEqual([got.status, rejected.status], [host === rebound ? 403 : 200, 403], origin);
       for (const result of [preflight, got, rejected]) {
         const names = Object.keys(result.headers);
         assert.deepEqual(

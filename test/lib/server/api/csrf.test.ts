@@ -5,6 +5,7 @@ import { serve } from '../../../../harness/server/api/serve.ts';
 import { send } from '../../../../harness/support/http/cross-origin.ts';
 import { sendJson } from '../../../../src/lib/server/http/inbound/request-context.ts';
 import { JSON_ONLY, type Route, route } from '../../../../src/lib/server/http/inbound/server.ts';
+import { FORWARDED } from '../../../../src/lib/server/wire/forwarded.ts';
 
 type RequestHeaders = Record<string, string>;
 
@@ -13,16 +14,16 @@ const BROWSER = { 'accept-language': 'en', 'accept-encoding': 'gzip, deflate' };
 const JSON_TYPE = { 'content-type': 'application/json' };
 
 /**
- * Serves client and cluster routes. Returns a function that sends exactly the given headers and
+ * Serves routes of each kind. Returns a function that sends exactly the given headers and
  * resolves with the status.
  */
-async function serveAll(t: TestContext) {
+async function serveAll(t: TestContext, apiToken: string | null = null) {
   const handle: Route['handle'] = ({ res }) => sendJson(res, 200, '{}');
-  const routes = (['client', 'cluster'] as const).flatMap((access) => [
+  const routes = (['open', 'client', 'cluster'] as const).flatMap((access) => [
     route('GET', `/${access}`, access, JSON_ONLY, handle),
     route('POST', `/${access}`, access, JSON_ONLY, handle),
   ]);
-  const url = await serve(t, routes);
+  const url = await serve(t, routes, { apiToken });
   return async (line: string, headers: RequestHeaders): Promise<number> => {
     const [method = '', path] = line.split(' ');
     const all = { host: '127.0.0.1:8080', ...(method === 'POST' ? JSON_TYPE : {}), ...headers };
@@ -37,13 +38,48 @@ describe('a page that uses DNS rebinding', () => {
     { host, origin: `http://${host}` },
   ];
 
-  it('gets 403 on cluster routes, and 200 on client routes', async (t) => {
-    const statusOf = await serveAll(t);
-    // A same-origin GET has no `Origin` header.
-    assert.equal(await statusOf('GET /cluster', get), 403);
-    assert.equal(await statusOf('POST /cluster', post), 403);
-    assert.equal(await statusOf('GET /client', get), 200);
-    assert.equal(await statusOf('POST /client', post), 200);
+  for (const access of ['open', 'client', 'cluster']) {
+    it(`gets 403 on ${access} routes`, async (t) => {
+      const statusOf = await serveAll(t);
+      // A same-origin GET has no `Origin` header.
+      assert.equal(await statusOf(`GET /${access}`, get), 403);
+      assert.equal(await statusOf(`POST /${access}`, post), 403);
+    });
+  }
+
+  const disguises: Record<string, RequestHeaders> = {
+    "the language and user agent of Node's fetch": {
+      'accept-language': '*',
+      'user-agent': 'node',
+      'Accept-Encoding': 'gzip, deflate',
+    },
+    "the language of Node's fetch, behind a proxy that lowercases headers": {
+      'accept-language': '*',
+      'user-agent': 'Mozilla/5.0',
+      'accept-encoding': 'gzip, deflate',
+    },
+    "a header's value that is the lowercase name": {
+      'accept-language': '*',
+      'user-agent': 'accept-encoding',
+      'Accept-Encoding': 'gzip, deflate',
+    },
+    'a hidden origin': { ...BROWSER, origin: 'null' },
+    'the mark of a forwarded request': { ...BROWSER, [FORWARDED]: '1' },
+    'a local X-Forwarded-Host': { ...BROWSER, 'x-forwarded-host': 'localhost' },
+    'a WebSocket handshake': { ...post, connection: 'upgrade', upgrade: 'websocket' },
+  };
+  for (const [disguise, headers] of Object.entries(disguises)) {
+    it(`gets 403 with ${disguise}`, async (t) => {
+      const statusOf = await serveAll(t);
+      assert.equal(await statusOf('GET /client', { ...headers, host }), 403);
+    });
+  }
+
+  it('is stopped by API_TOKEN instead, which the web UI can send under any name', async (t) => {
+    const statusOf = await serveAll(t, 'sesame');
+    assert.equal(await statusOf('GET /open', get), 200);
+    assert.equal(await statusOf('GET /client', get), 401);
+    assert.equal(await statusOf('GET /client', { ...get, authorization: 'Bearer sesame' }), 200);
   });
 });
 
@@ -76,6 +112,9 @@ describe('without a token', () => {
     assert.equal(await statusOf('GET /client', proxied), 200);
     const posted = { ...proxied, origin: 'https://log.example.com' };
     assert.equal(await statusOf('POST /cluster', posted), 200);
+    // An application in development calls a proxy that allows its origin.
+    const called = { ...proxied, 'sec-fetch-site': 'cross-site', origin: 'http://localhost:3000' };
+    assert.equal(await statusOf('POST /client', called), 200);
     // A proxy that replaces `Host` with the node's address, as nginx does by default.
     assert.equal(
       await statusOf('POST /client', { ...BROWSER, origin: 'http://log.example.com' }),
@@ -83,11 +122,12 @@ describe('without a token', () => {
     );
   });
 
-  it("a write by Node 26's fetch gets 200, but a GET that a page could imitate gets 403", async (t) => {
+  it("Node 26's fetch gets 200, except for a GET of a cluster route", async (t) => {
     const statusOf = await serveAll(t);
     const host = 'log1.example.com';
     const node = { ...BROWSER, 'accept-language': '*', 'user-agent': 'node', host };
     assert.equal(await statusOf('POST /cluster', node), 200);
+    assert.equal(await statusOf('GET /client', node), 200);
     assert.equal(await statusOf('GET /cluster', node), 403);
     assert.equal(await statusOf('POST /cluster', { ...node, origin: `http://${host}` }), 403);
     // A form in an old browser sends no `Origin`.
