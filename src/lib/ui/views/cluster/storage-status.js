@@ -73,6 +73,7 @@ function describeFullCause({ cause, heldBy = [], lagging = [] }) {
   const causes = {
     'no-retention': 'No retention is set',
     retention: 'Retention keeps more than fits',
+    'retention-suspended': 'Retention is suspended, because the members have different settings',
     hold: `Unfinished messages of ${listed(holders)} hold the log`,
     secondary: `The oldest messages have not reached ${listed(lagging)}`,
     burst: 'The log has filled between two trims',
