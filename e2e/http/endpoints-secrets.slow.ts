@@ -106,7 +106,11 @@ describe('secrets', () => {
 
   it('are not involved when HOST is not a local address: exit code 78', async () => {
     // A documentation address (RFC 5737), which no machine has.
-    const node = new NodeProcess('secondary', { HOST: '203.0.113.1', PORT: 0 });
+    const node = new NodeProcess('secondary', {
+      HOST: '203.0.113.1',
+      PORT: 0,
+      ALLOW_ANONYMOUS: true,
+    });
     assert.equal(await node.exited(), 78);
     assert.match(node.stderr, /^configuration: HOST must be an address of this machine/);
   });

@@ -64,7 +64,7 @@ function compressTime(machines: readonly Machine[]): SteppedClock {
   for (const machine of machines) {
     machine.set(RETAIN_SETTING);
     assert.equal(machine.settings.RETAIN_MS, '45d');
-    machine.serviceEnv = { RETAIN_MS: String(PERIOD_MS), STEP_FILE, NODE_OPTIONS };
+    machine.serviceEnv = { RETAIN_MS: `${PERIOD_MS}ms`, STEP_FILE, NODE_OPTIONS };
   }
   return new SteppedClock(STEP_FILE);
 }

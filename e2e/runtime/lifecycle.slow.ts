@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
+import { readdirSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { CommandRun } from '../../harness/support/command.ts';
+import { newDirectory } from '../../harness/support/directory.ts';
 import {
   append,
   assertStatus,
@@ -86,15 +88,19 @@ describe('startup', () => {
     }
   });
 
-  it('warns if it listens on all interfaces without CLUSTER_TOKEN', async (t) => {
-    const open = await processes.startSecondary(t, { HOST: '0.0.0.0' });
-    const closed = await processes.startSecondary(t, {
-      HOST: '0.0.0.0',
-      CLUSTER_TOKEN: 'a-secret-of-ours-16',
+  for (const [mistake, environment, problem] of [
+    ['on all interfaces without tokens', { HOST: '0.0.0.0' }, 'CLUSTER_TOKEN and API_TOKEN'],
+    ['with RETAIN_MS=45', { RETAIN_MS: 45 }, 'RETAIN_MS'],
+  ] as const) {
+    it(`exits with 78 ${mistake}, before it touches its DATA_DIR`, async (t) => {
+      const DATA_DIR = newDirectory(t);
+      const node = new NodeProcess('master', { ...environment, PORT: 0, DATA_DIR });
+      t.after(() => node.kill());
+      assert.equal(await node.exited(), 78);
+      assert.match(node.stderr, new RegExp(`^configuration: ${problem} must `));
+      assert.deepEqual(readdirSync(DATA_DIR), []);
     });
-    await waitFor('the warning', () => open.events('no-cluster-token').length === 1);
-    assert.equal(closed.events('no-cluster-token').length, 0);
-  });
+  }
 });
 
 describe('shutdown', () => {

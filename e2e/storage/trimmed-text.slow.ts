@@ -10,7 +10,7 @@ describe('RETAIN_MS', () => {
   it('deletes expired text from an idle master, secondary and read replica', async (t) => {
     const cluster = processes.newDiskCluster(t);
     const secondary = await cluster.start('s1');
-    const master = await cluster.startRecovered({ RETAIN_MS: 1000 });
+    const master = await cluster.startRecovered({ RETAIN_MS: '1s' });
     await cluster.add('reader', { isReadReplica: true });
     const reader = await cluster.start('reader', { JOIN: master.url });
     await waitFor('the read replica', async () => (await health(reader)).logId !== null);

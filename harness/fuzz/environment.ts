@@ -44,7 +44,14 @@ const VALUES: Readonly<Record<string, readonly string[]>> = {
   API_TOKEN: [TOKEN, `a ${TOKEN}`, 'x'],
   FAULT_ERROR_RATE: ['0', '1', '0.5', '.5', '1.', '1e-3', '2', LONG_NUMBER],
   FAULT_ERROR_AFTER_APPLY_RATE: ['0', '1', '-0', '0.5'],
-  MASTER_URL: ['http://m:8080', 'https://m/', 'ftp://m', 'http://m/"', 'http://m/log'],
+  MASTER_URL: [
+    'http://m:8080',
+    'https://m/',
+    'ftp://m',
+    'http://m/"',
+    'http://m/log',
+    'http://user:secret@m',
+  ],
   REPAIR_URL: ['https://m:8080', 'ftp://m', 'https://m/log'],
 };
 

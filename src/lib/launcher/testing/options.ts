@@ -57,9 +57,9 @@ function parseSettings(env: Record<string, unknown>): Record<string, string> {
     if (value === undefined) continue;
     rejectMisspelling(name);
     if (!['string', 'number', 'boolean'].includes(typeof value)) {
-      throw new TypeError(
-        `env.${name} must be a string, a number or a boolean; got ${inspect(value)}`,
-      );
+      // Only the type, because a URL or an array may contain a password.
+      const got = inspect(value, { depth: -1 });
+      throw new TypeError(`env.${name} must be a string, a number or a boolean; got ${got}`);
     }
     const text = String(value);
     if (text.trim() !== '') settings[name] = text;

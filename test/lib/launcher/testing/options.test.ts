@@ -36,6 +36,10 @@ describe('the options of startLog', () => {
     [{ nodes: 2.5 }, /^RangeError: nodes must/],
     [{ nodes: '3' }, /^TypeError: nodes must .* got '3'/],
     [{ env: ['PORT=1'] }, /^TypeError: env of startLog\(\) must be an object/],
+    [
+      { env: { JOIN: new URL('http://ann:sesame@a:81') } },
+      /^TypeError: env.JOIN .* got \[?URL\]?( \{\})?$/,
+    ],
     [{ env: { DATA_DIR: {} } }, /^TypeError: env.DATA_DIR must be a string, a number or a boolean/],
     [{ env: { RETAIN_MESAGES: 5 } }, /^TypeError: env.RETAIN_MESAGES is not a setting; did you/],
     [{ env: { retain_messages: 5 } }, /did you mean RETAIN_MESSAGES\?$/],

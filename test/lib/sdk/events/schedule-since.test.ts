@@ -21,7 +21,10 @@ import type { ScheduleOptions } from '../../../../src/events.ts';
 
 const since = new Date(timeAt('00:00'));
 
-async function setUp(t: TestContext, env: Record<string, number> = { RETAIN_MS: HOUR_MS / 2 }) {
+async function setUp(
+  t: TestContext,
+  env: Record<string, number | string> = { RETAIN_MS: HOUR_MS / 2 },
+) {
   const setClock = stopClock(t, timeAt('00:00'));
   const log = clientOf((await startNodes(t, env)).nodes, { signal: t.signal });
   const warnings: string[] = [];
@@ -168,7 +171,7 @@ it('neither repeats nor skips a tick after a failed read of the oldest message',
 });
 
 it("does not repeat a tick that the node's own retention has removed", async (t) => {
-  const { log, catchUp } = await setUp(t, { RETAIN_MS: 1000 });
+  const { log, catchUp } = await setUp(t, { RETAIN_MS: '1s' });
   await catchUp([timeAt('09:00')]);
   await waitFor('the retention', async () => (await log.read({ last: 0 })).start > 1);
   await catchUp([timeAt('09:00')]);

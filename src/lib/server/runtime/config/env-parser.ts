@@ -5,6 +5,7 @@
  * order mark or `export` before a name, are stripped.
  */
 import { withoutQuotes } from '../../../protocol/encoding/quoted-string.ts';
+import { redactCredentials } from '../../../protocol/outbound/credentials.ts';
 import { printableJson } from '../logging/printable.ts';
 import { SETTINGS, type SettingName } from './settings.ts';
 
@@ -45,8 +46,9 @@ export class EnvParser {
   }
 
   addProblem(name: string, rule: string, got: string): void {
-    // Redact passwords in URLs. JSON keeps a multi-line value on one line.
-    const redacted = got.replace(/(:\/\/[^/@:]*:)[^/@]*@/g, '$1...@');
+    // Any variable may have been given a URL by mistake, but a path with an `@` stays readable.
+    const redacted = got.includes(':') ? redactCredentials(got) : got;
+    // JSON keeps a multi-line value on one line.
     this.problems.push(`${name} ${rule}; got ${printableJson(redacted)}`);
   }
 

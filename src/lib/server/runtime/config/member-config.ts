@@ -4,11 +4,12 @@
  */
 import { createHash } from 'node:crypto';
 import { hostname } from 'node:os';
+import { redactCredentials } from '../../../protocol/outbound/credentials.ts';
 import type { MembersConfig } from '../../core/election/membership.ts';
 import { ORIGIN_RULE, parseOrigin, parsePort } from '../../http/node-address.ts';
 import { type MasterCore, readFaults, readMasterSettings, readNode } from './config.ts';
 import { type Environment, EnvParser } from './env-parser.ts';
-import { hasPath, type ListedNode, NO_PATH_RULE, readNodes } from './node-list.ts';
+import { explainInvalidUrl, type ListedNode, readNodes } from './node-list.ts';
 
 /** The length of the member list digest, in characters. */
 const DIGEST_LENGTH = 16;
@@ -82,7 +83,7 @@ function readOrigin(parser: EnvParser, name: 'JOIN' | 'ADVERTISE_URL'): string |
   const text = parser.value(name);
   if (text === null) return null;
   const origin = parseOrigin(text);
-  if (origin === null) parser.addProblem(name, hasPath(text) ? NO_PATH_RULE : ORIGIN_RULE, text);
+  if (origin === null) parser.addProblem(name, explainInvalidUrl(text, ORIGIN_RULE), text);
   return origin;
 }
 
@@ -99,7 +100,7 @@ function checkMembers(parser: EnvParser, isListed: boolean): void {
     parser.addProblem('DATA_DIR', 'must be set with MEMBERS: a member must persist its votes', '');
   }
   if (!isListed) {
-    const rule = `must be a name in MEMBERS, which is ${parser.text('MEMBERS')}`;
+    const rule = `must be a name in MEMBERS, which is ${redactCredentials(parser.text('MEMBERS') ?? '')}`;
     parser.addProblem('NODE_ID', rule, parser.text('NODE_ID') ?? '');
   }
 }

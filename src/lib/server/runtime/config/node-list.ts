@@ -8,6 +8,9 @@ import type { EnvParser } from './env-parser.ts';
 /** The maximum size of a `{first..last}` range, so that a typo cannot list a million nodes. */
 const RANGE_LENGTH_MAX = 100;
 
+/** Nodes show their URLs to anyone, in `/health` and in the web UI. */
+const NO_CREDENTIALS_RULE = 'must not have a user name or password, because node URLs are public';
+
 /** Records a problem if `fetch` blocks this port, which would make the node unreachable. */
 export function checkPort(parser: EnvParser, name: string, port: number): void {
   if (isBlockedPort(port)) parser.addProblem(name, BLOCKED_PORT_RULE, String(port));
@@ -53,6 +56,12 @@ export interface ListedNode {
  * Parses the nodes listed in a variable. Malformed entries are recorded as problems and skipped.
  */
 export function readNodes(parser: EnvParser, name: 'SECONDARIES' | 'MEMBERS'): ListedNode[] {
+  const list = parser.text(name) ?? '';
+  // Checked before the list is split, because a password may contain a comma.
+  if (list.includes('@')) {
+    parser.addProblem(name, NO_CREDENTIALS_RULE, list);
+    return [];
+  }
   const nodes: ListedNode[] = [];
   for (const text of splitNodeList(parser, name)) {
     const node = readListedNode(parser, name, text);
@@ -75,7 +84,7 @@ function readListedNode(parser: EnvParser, name: string, text: string): ListedNo
   if (url === null || !/^https?:\/\/[^/?#@{}]+:[0-9]+\/?$/i.test(written)) {
     const rule =
       'must be a comma-separated list of http://host:port or name=http://host:port (or https)';
-    parser.addProblem(name, hasPath(written) ? NO_PATH_RULE : rule, text);
+    parser.addProblem(name, explainInvalidUrl(written, rule), text);
     return null;
   }
   const port = parsePort(url.origin);
@@ -87,9 +96,9 @@ function readListedNode(parser: EnvParser, name: string, text: string): ListedNo
   return { id, url: url.origin, address, text };
 }
 
-export const NO_PATH_RULE = 'must not have a path after http://host:port';
-
-/** Whether the URL has a path, query or fragment after its origin. */
-export function hasPath(text: string): boolean {
-  return /^https?:\/\/[^\s/?#]+(?:\/\S|[?#])/i.test(text);
+/** The rule that a node's invalid URL violates; `generalRule` if no specific one applies. */
+export function explainInvalidUrl(text: string, generalRule: string): string {
+  if (text.includes('@')) return NO_CREDENTIALS_RULE;
+  const hasPath = /^https?:\/\/[^\s/?#]+(?:\/\S|[?#])/i.test(text);
+  return hasPath ? 'must not have a path after http://host:port' : generalRule;
 }

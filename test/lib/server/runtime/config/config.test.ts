@@ -6,6 +6,7 @@ import {
   readSecondaryConfig,
 } from '../../../../../src/lib/server/runtime/config/config.ts';
 import type { Environment } from '../../../../../src/lib/server/runtime/config/env-parser.ts';
+import { readMemberConfig } from '../../../../../src/lib/server/runtime/config/member-config.ts';
 
 const master = (env: Environment) => readMasterConfig(env, false);
 const secondary = (env: Environment) => readSecondaryConfig(env, false);
@@ -22,7 +23,7 @@ type Case<Config> = [
 ];
 
 const OF_EVERY_NODE: Case<ReturnType<typeof master> | ReturnType<typeof secondary>>[] = [
-  [{ HOST: '0.0.0.0' }, ({ host }) => host, '0.0.0.0', '127.0.0.1'],
+  [{ HOST: '::1' }, ({ host }) => host, '::1', '127.0.0.1'],
   [{ DATA_DIR: '/data/m' }, ({ dataDir }) => dataDir, '/data/m', null],
   [{ FSYNC: 'never' }, ({ fsync }) => fsync, 'never', 'always'],
   [{ CLUSTER_TOKEN: 'x'.repeat(16) }, (c) => c.clusterToken, 'x'.repeat(16), null],
@@ -55,7 +56,7 @@ const OF_MASTERS: Case<ReturnType<typeof master>>[] = [
   [{ MAX_WAITING: '11' }, ({ core }) => core.waitingMax, 11, 10_000],
   [{ RETAIN_MESSAGES: '12' }, ({ core }) => core.retention?.messages, 12, 0],
   [{ RETAIN_BYTES: '13' }, ({ core }) => core.retention?.bytes, 13, 0],
-  [{ RETAIN_MS: '14' }, ({ core }) => core.retention?.ms, 14, 0],
+  [{ RETAIN_MS: '14ms' }, ({ core }) => core.retention?.ms, 14, 0],
 ];
 
 const RATES = { FAULT_ERROR_RATE: '.25', FAULT_ERROR_AFTER_APPLY_RATE: '1' };
@@ -151,6 +152,7 @@ describe('master configuration', () => {
 
   const list = 'be a comma-separated list of http://host:port or name=http://host:port (or https)';
   const noPath = 'not have a path after http://host:port';
+  const noCredentials = 'not have a user name or password, because node URLs are public';
   const name = 'be 1 to 100 letters, digits, dots, dashes, underscores, colons';
   const badPort = 'not be a port that fetch blocks (WHATWG bad ports)';
   const bad: [variable: string, value: string, rule: string, got?: string][] = [
@@ -171,7 +173,7 @@ describe('master configuration', () => {
     ['SECONDARIES', 'http://a', list],
     ['SECONDARIES', 'http://a:1234/x', noPath],
     ['SECONDARIES', 'a=http://a:1234?x', noPath],
-    ['SECONDARIES', 'http://u@a:1234', list],
+    ['SECONDARIES', 'http://u@a:1234', noCredentials, 'http://...@a:1234'],
     ['SECONDARIES', 'http://a:70000', list],
     ['SECONDARIES', 'a\nb', list],
     ['SECONDARIES', 's 1=http://a:1234', name, 's 1'],
@@ -224,10 +226,21 @@ describe('secondary configuration', () => {
 });
 
 describe('configuration edge cases', () => {
-  it('redacts the password of a URL in an error', () => {
-    const [problem = ''] = problemsOf(readMasterConfig, { SECONDARIES: 'http://u:secret@a:8081' });
-    assert.match(problem, /^SECONDARIES must be .*http:\/\/u:\.\.\.@a:8081/);
-  });
+  for (const [RETAIN_MS, isValid] of Object.entries({
+    '45': false,
+    '045': false,
+    '"59999"': false,
+    '60000': true,
+    '45ms': true,
+    '0': true,
+  })) {
+    it(`${isValid ? 'accepts' : 'rejects'} RETAIN_MS=${RETAIN_MS} on a master and on a member`, () => {
+      const member = { MEMBERS: 'a=http://a:81', NODE_ID: 'a', DATA_DIR: '/data', RETAIN_MS };
+      const expected = isValid ? /^$/ : /^RETAIN_MS must have a unit .* write \d+d for days/;
+      assert.match(problemsOf(readMasterConfig, { RETAIN_MS }).join(), expected);
+      assert.match(problemsOf(readMemberConfig, member).join(), expected);
+    });
+  }
 
   it('rejects -0, and rejects a 100,000-digit number within a CPU second', () => {
     assert.equal(problemsOf(readMasterConfig, { PORT: '-0' }).length, 1);
