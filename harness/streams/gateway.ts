@@ -16,7 +16,9 @@ export function runStreams(
   variables: NodeJS.ProcessEnv = {},
 ): CommandRun {
   const { command, env } = programOf('cli');
-  const flags = ['--nodes', nodes.map(({ url }) => url).join(), '--port', '0', ...args];
+  const defaults = { '--nodes': nodes.map(({ url }) => url).join(), '--port': '0' };
+  const omitted = Object.entries(defaults).filter(([flag]) => !args.includes(flag));
+  const flags = [...omitted.flat(), ...args];
   // Stop it gracefully, or it would write no coverage data.
   t.after(() => run.child.kill('SIGTERM') && run.ended);
   const run = new CommandRun(t, [...command, 'streams', ...flags], { ...env, ...variables });

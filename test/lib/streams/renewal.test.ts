@@ -82,7 +82,7 @@ describe('a renewal', () => {
     assert.deepEqual([written.length, renewal.isDue], [1, false]);
   });
 
-  it('that a read-only cluster delays gives its waiters 503, and is sent once', async (t) => {
+  it('that the cluster delays gives its waiters 503, and is sent once', async (t) => {
     const { renewal, replayed } = load(OVERDUE);
     const write = t.mock.method(replayed, 'write', () => new Promise(ignore));
     await assert.rejects(renewal.complete(1), { status: 503 });
