@@ -135,17 +135,12 @@ describe('the surroundings of replicated-log consume', {
     assert.match((await client.deadLetters('jobs'))[0]?.error ?? '', /1000 ms/);
   });
 
-  it('leaves a hold and warns, unless it has --no-hold-retention', async (t) => {
+  it('leaves a hold, unless it has --no-hold-retention', async (t) => {
     const { client, shell, reach } = await start(t, ['a'], 'true', '$FLAG');
     await client.createConsumer('jobs', { holdRetention: true });
-    const worker = shell('FLAG=--json; eval exec $WORKER');
+    shell('FLAG=--json; eval exec $WORKER');
     await reach('0,0,0');
     assert.equal((await client.consumer('jobs')).holdRetention, true);
-    await waitFor('the warning', () => worker.errors.endsWith('\n'));
-    assert.match(
-      JSON.parse(worker.errors).warning,
-      /pass --hold-retention .*, or --no-hold-retention/,
-    );
     shell('FLAG=--no-hold-retention; eval exec $WORKER');
     await waitFor(
       'the end of the hold',

@@ -68,14 +68,14 @@ export const SCENARIOS: readonly Scenario[] = [
     },
   },
   {
-    name: 'leaves a hold and warns once if it omits holdRetention, and ends the hold with false',
+    name: 'leaves a hold without a warning if it omits holdRetention, and ends the hold with false',
     messages: ['succeed'],
     async run(f) {
       await f.client.createConsumer(JOBS, { holdRetention: true });
-      assert.equal(countMatches(await f.drain(), /: it holds retention/), 1);
+      assert.doesNotMatch(await f.drain(), /retention/i);
       assert.equal((await f.client.consumer(JOBS)).holdRetention, true);
       await f.append(['succeed']);
-      assert.doesNotMatch(await f.drain({ holdRetention: false }), /holds retention/);
+      await f.drain({ holdRetention: false });
       assert.equal((await f.client.consumer(JOBS)).holdRetention, false);
     },
   },

@@ -28,6 +28,7 @@ export const consume: Command = {
   name: 'consume',
   summary: 'run a program for each message, sharing the work with other workers',
   operands: 'NAME -- COMMAND [ARGUMENT...]',
+  verbatimFrom: 1,
   options: {
     ...FILTER,
     from: { value: 'SEQ', help: "start at this seq, or at 'end'; default: the start of the log" },
@@ -163,8 +164,6 @@ function createReport(call: Call, name: string): Report {
 /** Replaces the client's options in a text with the flags of this command. */
 function nameFlags(text: string): string {
   return text
-    .replace('set holdRetention to true', 'pass --hold-retention')
-    .replace('to false to end', '--no-hold-retention to end')
     .replace('holdRetention', '--hold-retention')
     .replace('set delayMs to confirm it, or to 0', 'pass --delay to confirm it, or --delay 0')
     .replaceAll('maxPerMinute', '--max-per-minute')

@@ -122,6 +122,7 @@ describe('unknown options', () => {
       ['tail', 'tag', 'tags'],
       ['consume', 'tag', 'tags'],
       ['consume', 'ackTimeout', 'ackTimeoutMs'],
+      ['createConsumer', 'holdRetension', 'holdRetention'],
       ['resetConsumer', 'newKey', 'newKeys'],
       ['retryDeadLetters', 'seq', 'seqs'],
     ] as [keyof typeof CALLS, string, string][];
