@@ -2,10 +2,11 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { backUp, copyDirectory, runRestore } from '../../harness/backup/support.ts';
+import { backUp, copyDirectory, removeMark, runRestore } from '../../harness/backup/support.ts';
 import { runCommand } from '../../harness/support/command.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
 import { health, untilHealth } from '../../harness/support/http/client.ts';
+import { openStorage } from '../../src/lib/server/storage/storage.ts';
 import type { Build } from './build.ts';
 import {
   assertConsumersResume,
@@ -17,6 +18,7 @@ import {
 import { assertNoDamage, assertVerifies, openCluster, PATIENT } from './current-nodes.ts';
 import type { StoredCluster } from './fixed-cluster.ts';
 import type { Fixture } from './fixtures.ts';
+import { findFiles } from './formats.ts';
 import { appendToBoth, assertAppendsAreChecked, assertServes, fillLog, recordLog } from './log.ts';
 
 /** The first commit whose restore leaves no deliveries in flight. */
@@ -78,14 +80,22 @@ export async function checkRestore(t: TestContext, fixture: Fixture<StoredCluste
   await checkRestored(t, { ...fixture, root, expected });
 }
 
-/** The current code verifies a backup, serves its plain copies, and continues it. */
+/** The current code verifies a backup, serves its copies unless they are marked, and continues and marks it. */
 export async function checkBackup(t: TestContext, fixture: Fixture<StoredBackup>) {
   const { log, length, consumers } = fixture.expected;
   const path = join(fixture.root, 'backup');
   const verified = await runCommand(t, [], ['verify', path]).succeeded();
   assert.match(verified, new RegExp(`^ok: seq \\d+ to ${length}, `));
 
-  for (const directory of listNodeDirectories(fixture.root)) copyDirectory(path, directory);
+  const isMarked = () => findFiles(path, 'replicated-log-backup/1').length > 0;
+  for (const directory of listNodeDirectories(fixture.root)) {
+    copyDirectory(path, directory);
+    if (!isMarked()) continue;
+    const opening = openStorage(directory, { fsync: 'always', onSynced() {}, onFailed() {} });
+    await assert.rejects(opening, { exitCode: 78 });
+    // Only a cluster with the backup's log id can continue it.
+    removeMark(directory);
+  }
   const cluster = openCluster(t, fixture);
   await assertServes(await cluster.start('s1'), log);
   const master = await cluster.startRecovered();
@@ -97,5 +107,6 @@ export async function checkBackup(t: TestContext, fixture: Fixture<StoredBackup>
   await appendToBoth(master, ['of the current version']);
   assert.equal((await backUp(t, [master], path)).added, 1);
   await assertVerifies(path, length + 1);
+  assert(isMarked());
   await cluster.stop();
 }

@@ -27,7 +27,7 @@ export const FIXTURES = {
   elected: ['c83d3bf', '70c6cdc', 'd255804', '6efd741', '619f9a8', V0_2_0, '54d685af', '19be1b23', V0_11_0],
   rare: ['c435f7b3', '3073b719', '0a301b3e', V0_11_0],
   keys: [V0_3_0],
-  backup: ['1d1aace9', V0_11_0],
+  backup: ['1d1aace9', V0_11_0, 'b4df67c3'],
   restore: ['93977759', V0_11_0],
   outbox: ['f212ee3e', V0_11_0],
   commands: ['23b222cc', V0_11_0],
