@@ -255,7 +255,7 @@ tests:
           - exp_labels: {"severity": "warning", "secondary": "b"}
             exp_annotations:
               summary: "Member b has other settings than the master"
-              description: "Its retention, size limits or DEFAULT_W differ, and will apply to the whole log if it is elected. replicated-log health names them."
+              description: "Its retention, size limits or DEFAULT_W differ. A master applies its own values, but suspends a retention that no majority has. replicated-log health names them."
               runbook: docs/operate/runbooks.md#settings-differ
       - { alertname: ReplicatedLogSettingsDiffer, eval_time: 50m, exp_alerts: [] }
   - name: ReplicatedLogTimeAhead

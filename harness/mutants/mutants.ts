@@ -8,6 +8,7 @@ import {
 } from '../simulator/clients/workloads.ts';
 import { consumerFailoverSeeds } from '../simulator/faults/consumer-failovers.ts';
 import { consumerTrimSeeds } from '../simulator/faults/consumer-trims.ts';
+import { mixedRetentionSeeds } from '../simulator/faults/retention.ts';
 import type { KindName } from '../simulator/kinds.ts';
 import { ADDRESS_BUGS } from './address-bugs.ts';
 import { BACKUP_BUGS } from './backup-bugs.ts';
@@ -33,7 +34,7 @@ import { READ_MODEL_BUGS } from './read-model-bugs.ts';
 import { RECOVERY_BUGS } from './recovery-bugs.ts';
 import { REPLAY_BUGS } from './replay-bugs.ts';
 import { RESTORE_BUGS } from './restore-bugs.ts';
-import { CONSUMER_TRIM_BUGS, RETENTION_BUGS } from './retention-bugs.ts';
+import { CONSUMER_TRIM_BUGS, RETENTION_AGREEMENT_BUGS, RETENTION_BUGS } from './retention-bugs.ts';
 import { SCHEDULE_BUGS } from './schedule-bugs.ts';
 import { SECONDARY_BUGS } from './secondary-bugs.ts';
 import { STREAMS_BUGS } from './streams-bugs.ts';
@@ -55,6 +56,7 @@ export const MUTANTS: readonly Mutant[] = [
     HANDSHAKE_BUGS,
   ),
   ...mutantsFor('elections', ELECTION_BUGS, MEMBERSHIP_BUGS, RETENTION_BUGS),
+  ...withSeeds(mixedRetentionSeeds, mutantsFor('elections', RETENTION_AGREEMENT_BUGS)),
   ...withSeeds(workloadSeeds, mutantsFor('', TAG_BUGS)),
   ...withSeeds(workloadSeeds, mutantsFor('elections', PLACEMENT_BUGS, CONSUMER_BUGS)),
   ...withSeeds(consumerTrimSeeds, mutantsFor('elections', CONSUMER_TRIM_BUGS)),

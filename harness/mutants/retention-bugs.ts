@@ -30,6 +30,24 @@ export const RETENTION_BUGS: Bugs = {
   },
 };
 
+/** Bugs that need members with different retentions. */
+export const RETENTION_AGREEMENT_BUGS: Bugs = {
+  'server/core/retention.ts': {
+    'agreement: an elected master applies a retention that no majority has': {
+      text: 'this.#agreement?.isReached ?? true',
+      replacement: 'true',
+      breaks: ['retention-needs-majority'],
+    },
+  },
+  'server/core/retention-agreement.ts': {
+    'agreement: a member that has not responded counts as agreeing': {
+      text: 'isAvailable && progress.hasSameRetention',
+      replacement: 'progress.hasSameRetention !== false',
+      breaks: ['retention-needs-majority'],
+    },
+  },
+};
+
 /** Bugs in trims of a log that has consumers. */
 export const CONSUMER_TRIM_BUGS: Bugs = {
   'server/consumers/retention/trim-gate.ts': {

@@ -6,6 +6,7 @@
 import { isInDepth } from '../support/depth.ts';
 import { range } from '../support/range.ts';
 import { delaySeeds, rateSeeds, replaySeeds, workloadSeeds } from './clients/workloads.ts';
+import { mixedRetentionSeeds } from './faults/retention.ts';
 
 const QUICK_SEED_MAX = 2;
 
@@ -23,3 +24,5 @@ export const DELAY_SEEDS = delaySeeds(isInDepth ? 9 : 3);
 export const REPLAY_SEEDS = replaySeeds(isInDepth ? 9 : 2);
 /** For `delays.slow.ts` too: seeds that add rate limits, and read the workers' status. */
 export const RATE_SEEDS = rateSeeds(isInDepth ? 9 : 1);
+/** For `retention.slow.ts`: seeds in which members have different retentions. */
+export const MIXED_RETENTION_SEEDS = mixedRetentionSeeds(isInDepth ? 40 : 6);

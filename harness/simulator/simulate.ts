@@ -2,6 +2,7 @@
  * One simulation: appends, reads and faults, then a fault-free phase until all nodes converge, a
  * partition of one member, and a rolling restart.
  */
+import { KEEP_ALL } from '../../src/lib/server/core/retention.ts';
 import { seededRandom } from '../../src/lib/server/runtime/random.ts';
 import { must, mustEqual } from './checks/invariant-ids.ts';
 import { readMessages } from './checks/log-checks.ts';
@@ -95,13 +96,16 @@ export function healAndSettle(world: World, operatorMs: readonly number[]): void
 
 /** Asserts that the cluster has converged after the faults. */
 export function checkConverged(world: World): void {
-  const { checker, cluster, retention, clients } = world;
+  const { checker, cluster, retentions, clients } = world;
   const masters = world.running.filter(({ node }) => node.role === 'master');
   must('convergence', masters.length === 1, `there are ${masters.length} masters`);
   const [machine] = masters as [Machine];
   const { log, keys, master, length } = machine.node;
   mustEqual('convergence', master?.status(), 'ok', 'the cluster status is not ok');
   mustEqual('convergence', master?.waiting, 0, 'clients are still waiting');
+  const others = cluster.members.filter((one) => one !== machine).map(({ node }) => node.bootId);
+  const isApplied = retentions.isOfMajority(machine.node, others);
+  const retention = (isApplied && master?.config.retention) || KEEP_ALL;
   const isWithin = retention.messages === 0 || length + 1 - log.start <= retention.messages;
   must(
     'convergence',

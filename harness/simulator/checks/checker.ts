@@ -23,6 +23,7 @@ import { LogChecks } from './log-checks.ts';
 import { MasterChecks } from './master-checks.ts';
 import { NodeChecks } from './node-checks.ts';
 import { RecoveryChecks } from './recovery-checks.ts';
+import { RetentionChecks } from './retention-checks.ts';
 import { TrimChecks } from './trim-checks.ts';
 
 /** A request or a frame that a master sends to a peer. */
@@ -100,6 +101,8 @@ export interface Events {
   clientAcked(machine: Machine, sent: SentAppends, accepted: Accepted): void;
   /** A master has confirmed a linearizable read, which arrived when `calls` calls had been made. */
   readConfirmed(machine: Machine, master: Master, calls: number): void;
+  /** A master has accepted a client's trim to `start`. */
+  trimRequested(start: number): void;
   /** After the faults have ended, all nodes have converged on this master. */
   converged(master: Machine): void;
 }
@@ -127,6 +130,7 @@ export class Checker {
       this.recoveries,
       this.durability,
       new TrimChecks(world),
+      new RetentionChecks(world),
       ...world.tails,
       ...(world.tags === null ? [] : [world.tags]),
     ];

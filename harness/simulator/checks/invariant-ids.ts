@@ -63,6 +63,8 @@ export const INVARIANTS = {
     'a rolling restart that waits for each node to be ready loses nothing',
   'committed-is-final': 'a committed entry stays at its seq on all nodes',
   'trim-only-committed': 'only committed entries are trimmed, and the log start never moves back',
+  'retention-needs-majority':
+    'an elected master applies its retention only if a majority of the members has the same',
   'tail-matches-log': 'a live tail matches the log of its node, or receives a reset',
   'filter-is-exact': 'at every node, a filtered read equals the filtered full read',
   'condition-holds':

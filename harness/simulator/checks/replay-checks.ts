@@ -201,7 +201,7 @@ export class ReplayChecks {
     if (!this.#isCovered(target) || master.committed < state.next - 1) return;
     const counted =
       orderKey === null
-        ? runToEnd(target, beginPreview(state, from, master.committed)).replayed
+        ? runToEnd(target, beginPreview(state, from, master.length)).replayed
         : runToEnd(target, beginKeyPreview(state, orderKey, from));
     const { length } = selectRows(this.takeSnapshot(target), from, orderKey).filter(
       ({ isMatch, open, isUnfinished }) => isMatch && (open ? wasDelivered(open) : !isUnfinished),

@@ -20,6 +20,7 @@ import type {
   HeartbeatResponse,
 } from '../../../src/lib/server/core/rpc.ts';
 import type { FrameResponse } from '../../../src/lib/server/core/secondary.ts';
+import { SettingsComparison } from '../../../src/lib/server/runtime/settings-comparison.ts';
 import { must } from '../checks/invariant-ids.ts';
 import { countBlocks } from './block-meter.ts';
 import { MEMBERS_DIGEST, masterConfig } from './config.ts';
@@ -28,6 +29,7 @@ import { Network } from './network.ts';
 import { SimDisk, SimJournal, SimTableStore } from './sim-disk.ts';
 import type { World } from './world.ts';
 
+const NO_TOKENS = { apiToken: null, appendToken: null, readToken: null };
 const FRAME_BYTES_MAX = 64;
 /**
  * The distinct blocks that one event may load. A block has at least one entry, and a prefetch loads
@@ -69,6 +71,7 @@ export class Machine {
   /** How far its wall clock is ahead of `clock`, in ms. It differs by seconds between machines. */
   wallOffsetMs: number;
   readonly #world: World;
+  #settings!: SettingsComparison;
   /** The clock shows `#clockBase` until the simulation time `#runsFrom`, and then runs at `#rate`. */
   #clockBase = 0;
   #runsFrom = 0;
@@ -195,19 +198,24 @@ export class Machine {
   }
 
   #config(): NodeConfig {
-    const { cluster, faults, random, retention, lingers, profile } = this.#world;
+    const { cluster, faults, random, retentions, lingers, profile } = this.#world;
     const bootId = `${this.id}/${this.incarnation}`;
     const peers = cluster.peersOf(this).map(({ id }) => id);
     let candidacies = 0;
     const master = {
       ...masterConfig(this.id, bootId, peers),
       quorumAppend: profile.quorumAppend,
-      retention,
+      retention: retentions.choose(bootId),
       createService: (host: ServiceHost) => new Coordinator(this.replica, host),
       frameBytesMax: FRAME_BYTES_MAX,
       frameEpochsMax: FRAME_EPOCHS_MAX,
       ...(lingers ? { linger: LINGER } : {}),
     };
+    this.#settings = new SettingsComparison(NO_TOKENS, {
+      core: master,
+      defaultW: 'majority',
+      messageBytesMax: 0,
+    });
     return {
       nodeId: this.id,
       bootId,
@@ -253,7 +261,7 @@ export class Machine {
     checker.emit('beforeDelivery', this);
     const response = this.node.heartbeat(request, this.clock, random);
     checker.emit('afterRequest', this, request, response);
-    return response;
+    return this.#settings.addDifferences(request, response);
   }
 
   /** Ends the incarnation. Unsynced writes may be lost; with `isWiped` all data is. */

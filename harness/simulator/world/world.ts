@@ -20,7 +20,7 @@ import {
   type Rate,
   SCENARIOS_ONLY,
 } from '../faults/fault-profile.ts';
-import { generateRetention } from '../faults/retention.ts';
+import { generateRetention, Retentions } from '../faults/retention.ts';
 import { Clock } from './clock.ts';
 import type { Cluster, ClusterKind } from './cluster.ts';
 import { Machine } from './machine.ts';
@@ -41,7 +41,9 @@ export class World {
   readonly linearizer = new Linearizer();
   /** Whether masters linger to coalesce appends, as they do in production. */
   readonly lingers: boolean;
+  /** The cluster's retention. A misconfigured incarnation has another; see `retentions`. */
   readonly retention: RetentionLimits;
+  readonly retentions: Retentions;
   readonly cacheMisses: CacheMisses;
   /** Both are null in a simulation without these workloads. */
   readonly tags: TagWorkload | null;
@@ -62,6 +64,7 @@ export class World {
   constructor(kind: ClusterKind, seed: number, profile?: Partial<FaultProfile>) {
     this.lingers = seed % 2 === 0;
     this.retention = generateRetention(seed);
+    this.retentions = new Retentions(this, seed, kind.name === 'elections');
     this.cacheMisses = new CacheMisses(seed);
     this.hasBulkAppends = seed % 5 === 2 || seed % 5 === 3;
     this.random = seededRandom(seed);

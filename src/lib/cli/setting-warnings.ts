@@ -2,13 +2,14 @@
 import type { MasterHealth } from '../../client.ts';
 import { formatDuration } from './duration.ts';
 
-export function listSettingWarnings({ nodeId, differentSettings = [] }: MasterHealth): string[] {
+export function listSettingWarnings(health: MasterHealth): string[] {
+  const { nodeId, differentSettings = [], retentionSuspended } = health;
   // The default of the overflow follows the size limit, which is then the cause.
   const isFollowing = ({ node, name }: (typeof differentSettings)[number]) =>
     name === 'MAX_OVERFLOW_BYTES' &&
     differentSettings.some((other) => other.node === node && other.name === 'MAX_LOG_BYTES');
   const causes = differentSettings.filter((setting) => !isFollowing(setting));
-  return causes.map(({ node, name, value, masterValue }) => {
+  const warnings = causes.map(({ node, name, value, masterValue }) => {
     // A token is only `set` or `unset`.
     const difference =
       value === masterValue
@@ -16,6 +17,8 @@ export function listSettingWarnings({ nodeId, differentSettings = [] }: MasterHe
         : `${name} is ${formatValue(name, value)} on ${node}, but ${formatValue(name, masterValue)} on the master ${nodeId}`;
     return `${difference}; give all nodes the same value`;
   });
+  const suspension = `retention is suspended and the log grows, because no majority of the members has the retention of the master ${nodeId}`;
+  return retentionSuspended ? [suspension, ...warnings] : warnings;
 }
 
 function formatValue(name: string, value: string): string {

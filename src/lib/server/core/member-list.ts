@@ -98,7 +98,7 @@ export function parseMemberList(value: unknown): MemberList | null {
 
 function parseMember(value: unknown): ListedMember | null {
   const { id, url, disk } = (value ?? {}) as Record<string, unknown>;
-  if (!isPrintable(id) || !isPrintable(url) || !/^https?:\/\/[^/]+$/.test(url)) return null;
+  if (!isPrintable(id) || !isPrintable(url) || !/^https?:\/\/[^/@]+$/.test(url)) return null;
   return disk === null || isPrintable(disk) ? { id, url, disk } : null;
 }
 

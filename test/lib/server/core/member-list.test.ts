@@ -31,6 +31,7 @@ describe('parseMemberList', () => {
     ['a member with an empty id', { ...LIST, members: [{ ...A, id: '' }] }],
     ['a URL with a space', { ...LIST, members: [{ ...A, url: 'http://a b' }] }],
     ['a URL with a path', { ...LIST, members: [{ ...A, url: 'http://a/b' }] }],
+    ['a URL with a password', { ...LIST, members: [{ ...A, url: 'http://u:p@a:81' }] }],
     ['a disk id that is not a string', { ...LIST, members: [{ ...A, disk: 7 }] }],
   ];
   for (const [what, value] of invalid) {
