@@ -86,7 +86,7 @@ export class ConsumerOperator {
     while (run.now() < deadline && !run.isClosing) {
       const path = `/reset-preview?from=${before}`;
       const response = await this.#api.send(path, { mayBeTrimmed: true }, this.#dice);
-      // A preview counts only committed messages, and a new master may not have committed these yet.
+      // A new master may not have committed these messages yet.
       const isComplete = Number(response?.headers['log-committed']) >= before - 1;
       if (response?.status === 410 || (isComplete && response?.body?.dropped === 0)) {
         this.#consumer.checkpoints.push({ at: run.now(), before });

@@ -1,5 +1,6 @@
 /** `replicated-log consumers pause`, `resume`, `filter`, `replay`, `reset` and `delete`. */
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import type {
   ConsumerInfo,
   ReplayPreview,
@@ -9,15 +10,18 @@ import type {
 import { describeMatches as describeSorted } from '../protocol/consumers/difference-text.ts';
 import { CancelScope } from '../sdk/client/cancel-scope.ts';
 import { ConsumerRequests } from '../sdk/client/consume/requests.ts';
+import { isRetryable } from '../sdk/client/errors.ts';
 import { NodePool } from '../sdk/client/routing/node-pool.ts';
 import { copyFilter, matchesFilter, type TagFilter } from '../sdk/client/tags.ts';
 import { Transport } from '../sdk/client/transport.ts';
-import { findToken } from './cluster.ts';
+import { findToken, THRESHOLDS } from './cluster.ts';
 import type { Call } from './command.ts';
 import { note, UsageError } from './errors.ts';
 import { LossNotice, PREVIEW_TIMEOUT_MS } from './loss-notice.ts';
 import { describeTime, formatCapped, printResult } from './output.ts';
 import { parseFilterFlag, parseKeyFlag } from './tags.ts';
+
+const PREVIEW_RETRY_MS = 100;
 
 /** The arguments of an action of `consumers`. */
 export interface ActionCall {
@@ -132,6 +136,7 @@ export async function replay({ call, client, name }: ActionCall): Promise<void> 
 }
 
 export async function reset({ call, client, name }: ActionCall): Promise<void> {
+  call.rejectFuture('since', 'to skip all messages, pass --from end');
   const target = pickTarget(call, call.seqOr('from', 'start', 'end'));
   if (target === null)
     throw new UsageError('reset needs --from SEQ, --from start, --from end or --since TIME');
@@ -154,18 +159,30 @@ export async function reset({ call, client, name }: ActionCall): Promise<void> {
 
 function describeReset(call: Call, name: string, since: Date | null, preview: ResetPreview | null) {
   const notice = new LossNotice(call, 'reset');
-  if (since !== null) notice.addTime('since', since, 'skips to the end of the log');
+  if (since !== null) notice.addTime('since', since);
   notice.addLoss(name, preview?.dropped ?? null);
-  if (since !== null && (preview?.dropped || since.getTime() > Date.now()))
+  if (since !== null && preview?.dropped)
     notice.warn(
       `a reset drops the unfinished messages before that time; to keep them, use consumers replay ${name} instead`,
     );
   return notice;
 }
 
-/** A preview only adds to the output. If the request is invalid, the change reports that. */
-function tryPreview<Preview>(request: (signal: AbortSignal) => Promise<Preview>) {
-  return request(AbortSignal.timeout(PREVIEW_TIMEOUT_MS)).catch(() => null);
+/**
+ * A preview only adds to the output. If the request is invalid, the change reports that. It waits for a master as the
+ * change does, which would otherwise go uncounted during a restart.
+ */
+async function tryPreview<Preview>(request: (signal: AbortSignal) => Promise<Preview>) {
+  const signal = AbortSignal.timeout(PREVIEW_TIMEOUT_MS);
+  const deadline = performance.now() + THRESHOLDS.unreachableMs;
+  for (;;) {
+    try {
+      return await request(signal);
+    } catch (error) {
+      if (!isRetryable(error) || signal.aborted || performance.now() > deadline) return null;
+    }
+    await sleep(PREVIEW_RETRY_MS);
+  }
 }
 
 function pickTarget<From>(
