@@ -19,8 +19,6 @@ const CONFIRM_WAIT_S = 2;
 /** How long to wait for the master's next heartbeat to each node, and how often to check, in ms. */
 const HEARTBEAT_WAIT_MS = 3000;
 const HEARTBEAT_CHECK_MS = 200;
-/** How far a `Date` header, which has whole seconds, lags behind the node's clock, in ms. */
-const DATE_LAG_MS = 1000;
 /** A pooled connection may lead to a node that has since left its address. */
 const HEALTH_REQUEST = { path: '/health', headers: { connection: 'close' } };
 
@@ -59,9 +57,9 @@ export async function listSources(
 }
 
 function readTimedHealth(body: unknown, response: Response): Omit<Source, 'url'> {
-  const nodeTime = Date.parse(response.headers.get('date') ?? '') + DATE_LAG_MS;
-  const now = Date.now();
-  return { health: readHealth(body, response), time: nodeTime < now ? nodeTime : now };
+  // A proxy may remove the header.
+  const nodeTime = Number(response.headers.get('node-time')) || Number.POSITIVE_INFINITY;
+  return { health: readHealth(body, response), time: Math.min(nodeTime, Date.now()) };
 }
 
 /** Whether the node is a master, and all its secondaries and read replicas respond to it during this call. */
