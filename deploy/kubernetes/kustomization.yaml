@@ -40,3 +40,9 @@ replacements:
     targets:
       - select: { kind: StatefulSet, name: master }
         fieldPaths: ["spec.template.spec.containers.[name=node].env.[name=SECONDARY_COUNT].value"]
+  # These copy each token onto itself, so that `kubectl apply` fails without it, before it stops a node. To let anyone who
+  # can connect read and delete the log, give the token an empty value in tokens.env, and add ALLOW_ANONYMOUS=true.
+  - source: { kind: Secret, name: tokens, fieldPath: data.CLUSTER_TOKEN }
+    targets: [{ select: { kind: Secret, name: tokens }, fieldPaths: [data.CLUSTER_TOKEN] }]
+  - source: { kind: Secret, name: tokens, fieldPath: data.API_TOKEN }
+    targets: [{ select: { kind: Secret, name: tokens }, fieldPaths: [data.API_TOKEN] }]

@@ -39,11 +39,13 @@ export const FIXED_MASTER = {
   'with disks and TLS': (text: string) => text.replace('# components:', 'components:'),
 };
 
+const TOKENS = 'CLUSTER_TOKEN=0123456789abcdef\nAPI_TOKEN=a=b\n';
+
 /** Builds a copy of the folder, with a tokens.env and an edited kustomization.yaml. */
-export function deploy(source: string, edit = (text: string) => text) {
+export function deploy(source: string, edit = (text: string) => text, tokens = TOKENS) {
   const folder = newFolder();
   cpSync(source, folder, { recursive: true });
-  writeFileSync(`${folder}/tokens.env`, 'CLUSTER_TOKEN=0123456789abcdef\nAPI_TOKEN=a=b\n');
+  writeFileSync(`${folder}/tokens.env`, tokens);
   const file = `${folder}/kustomization.yaml`;
   writeFileSync(file, edit(readFileSync(file, 'utf8')));
   const resources = build(folder);
@@ -78,7 +80,10 @@ export function selects(selector: Resource, labels: Record<string, string>): boo
 
 /** The container's environment in the pod with this name, with `$(NAME)` references expanded. */
 export function environmentOf(workload: Resource, pod: string): Record<string, string> {
-  const values: Record<string, string> = { CLUSTER_TOKEN: '0123456789abcdef' };
+  const values: Record<string, string> = {
+    CLUSTER_TOKEN: '0123456789abcdef',
+    API_TOKEN: 'the-token-of-clients',
+  };
   for (const { name, value, valueFrom } of containersOf(workload)[0].env) {
     assert(value !== undefined || valueFrom.fieldRef.fieldPath === 'metadata.name');
     values[name] = (value ?? pod).replace(
@@ -92,7 +97,7 @@ export function environmentOf(workload: Resource, pod: string): Record<string, s
 /** Builds all resources of the folder, which must contain `tokens.env`. */
 function build(folder: string): Resource[] {
   assert(tool, `${withoutKustomize}`);
-  const text = execFileSync(tool.program, [tool.build, folder], TOOL_OPTIONS);
+  const text = execFileSync(tool.program, [tool.build, folder], { ...TOOL_OPTIONS, stdio: 'pipe' });
   return parseAllDocuments(text).map((document) => document.toJS());
 }
 

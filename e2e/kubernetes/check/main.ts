@@ -5,24 +5,32 @@
  *   CONTEXT=name         the context of kubectl; there is no default
  *   IMAGE=name           an image of this checkout that the cluster can run, as after `make image` and
  *                        `kind load docker-image replicated-log`; default: replicated-log
- *   PREVIOUS_IMAGE=name  the image of the previous release; without it, `upgrade` is skipped
- *   ONLY=regex           selects scenarios: self-check, failover, upgrade
+ *   PREVIOUS_IMAGE=name  the image of the previous release; without it, the upgrades are skipped
+ *   ONLY=regex           selects scenarios: self-check, failover, upgrade, upgrade-in-memory
  */
 import { checkFailover } from './failover.ts';
 import { Namespace } from './namespace.ts';
-import type { Scenario } from './scenario.ts';
+import type { Scenario, ScenarioContext } from './scenario.ts';
 import { checkFixedMaster } from './self-check.ts';
 import { checkUpgrade } from './upgrade.ts';
+import { checkUpgradeInMemory } from './upgrade-in-memory.ts';
 
 const { CONTEXT, IMAGE, PREVIOUS_IMAGE, ONLY = '' } = process.env;
 const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'self-check': checkFixedMaster,
   failover: checkFailover,
-  upgrade: async (context) => {
-    if (PREVIOUS_IMAGE) await checkUpgrade(context, PREVIOUS_IMAGE);
-    else console.log('    skipped: the upgrade on Kubernetes (PREVIOUS_IMAGE is not set)');
-  },
+  upgrade: withPreviousImage(checkUpgrade),
+  'upgrade-in-memory': withPreviousImage(checkUpgradeInMemory),
 };
+
+function withPreviousImage(
+  check: (context: ScenarioContext, previousImage: string) => Promise<void>,
+): Scenario {
+  return async (context) => {
+    if (PREVIOUS_IMAGE) await check(context, PREVIOUS_IMAGE);
+    else console.log('    skipped: the upgrade on Kubernetes (PREVIOUS_IMAGE is not set)');
+  };
+}
 
 function exitWithUsage(problem: string): never {
   console.error(`kubernetes-check: ${problem}`);

@@ -1,11 +1,13 @@
 /** The three members of `deploy/kubernetes/failover`, with late DNS and a client that keeps appending. */
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { findCommand, formatImageEntry } from '../../../harness/deploy/kubernetes-manual.ts';
 import { textOf } from '../../../harness/manual/pages.ts';
 import type { Namespace } from './namespace.ts';
 
 export const PODS = ['node-0', 'node-1', 'node-2'];
 export const KUSTOMIZATION = 'failover/kustomization.yaml';
+const TOKENS = 'failover/tokens.env';
 
 interface Entry {
   readonly seq: number;
@@ -42,16 +44,24 @@ export class Members {
     const patch = { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'node' }, spec };
     const patches = JSON.stringify([{ patch: JSON.stringify(patch) }]);
     namespace.edit(KUSTOMIZATION, /^labels:/m, `patches: ${patches}\n\nlabels:`);
-    await this.applyWithNewToken();
+    const createTokens = findCommand('deployment', 'Kubernetes', 'tokens.env');
+    await namespace.run(createTokens.replace('tokens.env', 'failover/tokens.env'));
+    await this.#apply();
     await this.waitUntilRolledOut();
     await this.startWriter();
   }
 
+  /** Replaces only `CLUSTER_TOKEN`, because the writer keeps its `API_TOKEN`. */
   async applyWithNewToken(): Promise<void> {
-    const namespace = this.#namespace;
-    const createTokens = findCommand('deployment', 'Kubernetes', 'tokens.env');
-    await namespace.run(createTokens.replace('tokens.env', 'failover/tokens.env'));
-    await namespace.run(findCommand('deployment', 'Deployment', 'deploy/kubernetes/failover'));
+    const line = `CLUSTER_TOKEN=${randomBytes(24).toString('hex')}`;
+    this.#namespace.edit(TOKENS, /^CLUSTER_TOKEN=.*/m, line);
+    await this.#apply();
+  }
+
+  async #apply(): Promise<void> {
+    await this.#namespace.run(
+      findCommand('deployment', 'Deployment', 'deploy/kubernetes/failover'),
+    );
   }
 
   /** Returns the settings with which a pod uses that name server. */
@@ -93,7 +103,13 @@ export class Members {
   async startWriter(): Promise<void> {
     this.#writers += 1;
     this.#writer = `writer-${this.#writers}`;
-    const env = [{ name: 'REPLICATED_LOG_NODES', value: 'http://log:8080' }];
+    const token = await this.#namespace.run(
+      `sed -n 's/^API_TOKEN=//p' deploy/kubernetes/${TOKENS}`,
+    );
+    const env = [
+      { name: 'REPLICATED_LOG_NODES', value: 'http://log:8080' },
+      { name: 'API_TOKEN', value: token.trim() },
+    ];
     await this.#startScript(this.#writer, 'writer.mjs', { 'replicated-log/client': 'true' }, env);
   }
 

@@ -3,7 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 const CLIENT = '/app/src/client.ts';
 const { ReplicatedLogClient } = await import(CLIENT);
-const log = new ReplicatedLogClient({ nodes: process.env.REPLICATED_LOG_NODES.split(',') });
+const { REPLICATED_LOG_NODES, API_TOKEN } = process.env;
+const log = new ReplicatedLogClient({ nodes: REPLICATED_LOG_NODES.split(','), token: API_TOKEN });
 for (let count = 1; ; count += 1) {
   const message = `${process.env.HOSTNAME} ${count}`;
   const { seq, status } = await log.append(message);
