@@ -29,7 +29,7 @@ if (!parent || !/^[1-9]\d*$/.test(count) || others.length > 0) {
 }
 
 const unfinished = join(parent, 'new');
-mkdirSync(parent, { recursive: true });
+mkdirSync(parent, { recursive: true, mode: 0o700 });
 rmSync(unfinished, { recursive: true, force: true });
 runCommand('backup', unfinished);
 const { logId, start, length } = JSON.parse(runCommand('verify', unfinished, '--json'));

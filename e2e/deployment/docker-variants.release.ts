@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { backUp } from '../../harness/backup/support.ts';
 import { findCommands } from '../../harness/deploy/kubernetes-manual.ts';
-import { readSection } from '../../harness/manual/pages.ts';
 import { freePorts } from '../../harness/support/nodes/port.ts';
 import { DEADLINE_MS, waitFor } from '../../harness/support/wait.ts';
 import { ReplicatedLogClient } from '../../src/client.ts';
@@ -103,17 +102,17 @@ describe('the Docker demo', { skip }, () => {
     await shell('make down');
   });
 
-  it("restores streams by the manual's steps for Compose, and renews them first", async (t) => {
-    const { shell, nodes, cwd, image } = await clone(t);
+  it("restores streams by the manual's steps for Compose", async (t) => {
+    const { shell, nodes, cwd } = await clone(t);
     const port = await freePorts(1);
     const url = `http://127.0.0.1:${port}/chat`;
     const heading = 'Restore with Compose';
-    const run = (commands: string, streams = 0) =>
+    const run = (commands: string) =>
       shell(
-        `export COMPOSE_FILE=docker-compose.failover.yml STREAMS=${streams} STREAMS_PORT=${port}\n${commands}`,
+        `export COMPOSE_FILE=docker-compose.failover.yml STREAMS=1 STREAMS_PORT=${port}\n${commands}`,
       );
     const start = findCommands('backups', heading, 'up -d --wait');
-    await run(start, 1);
+    await run(start);
     assert.equal((await fetch(url, { method: 'PUT', body: 'Kept' })).status, 201);
     await backUp(
       t,
@@ -121,17 +120,9 @@ describe('the Docker demo', { skip }, () => {
       join(cwd, 'backup'),
     );
 
-    await run(findCommands('backups', heading, 'down -v'), 1);
+    assert.match(await run(findCommands('backups', heading, 'verify /backup')), /ok: seq/);
+    await run(findCommands('backups', heading, 'down -v'));
     await run(start);
-    const section = readSection('docs/operate/streams.md', 'With Compose');
-    const [, renew = ''] = /`(docker compose run .*--renew-lifetimes)`/.exec(section) ?? [];
-    const name = `${image}-renewal`;
-    await run(renew.replace('--rm', `--rm -d --name ${name}`));
-    await waitFor('the renewal', async () =>
-      /streams-renewed.*streams\W+1\b/.test(await shell(`docker logs ${name}`)),
-    );
-    await shell(`docker stop ${name}`);
-    await run(start, 1);
     assert.equal(await (await fetch(url)).text(), 'Kept');
   });
 

@@ -41,7 +41,8 @@ describe('the compile cache', { skip }, () => {
 
     for (const uid of [1000, 1234]) {
       await suite.test(`serves uid ${uid} on a read-only file system`, async (t) => {
-        const options = ['--detach', `--user=${uid}`, '--env=NODE_DEBUG_NATIVE=COMPILE_CACHE'];
+        const variables = ['--env=NODE_DEBUG_NATIVE=COMPILE_CACHE', '--env=ALLOW_ANONYMOUS=true'];
+        const options = ['--detach', `--user=${uid}`, ...variables];
         const container = (await runDocker(...run, ...options, image)).stdout.trim();
         t.after(() => runDocker('rm', '--force', container));
         const readLogs = () => runDocker('logs', container);

@@ -166,7 +166,7 @@ function launch(name) {
   fs.mkdirSync(STATE, { recursive: true });
   fs.mkdirSync(COMPILE_CACHE, { recursive: true, mode: 0o700 });
   const env = savedState(name)?.env ?? settingsOf(name);
-  const log = fs.openSync(logOf(name), 'a');
+  const log = fs.openSync(logOf(name), 'a', 0o600);
   const program =
     name === 'streams'
       ? [`${ROOT}src/cli.ts`, 'streams', '--port', env.PORT, '--nodes', VOTERS.map(urlOf).join()]
@@ -190,7 +190,7 @@ function launch(name) {
 function configure(name) {
   fs.mkdirSync(STATE, { recursive: true });
   saveState(name, { pid: null, env: settingsOf(name) });
-  fs.appendFileSync(logOf(name), '');
+  fs.appendFileSync(logOf(name), '', { mode: 0o600 });
 }
 
 /** A node's log output since this start. */

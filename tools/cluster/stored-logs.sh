@@ -4,13 +4,23 @@
 # warn_of_unused_log LOCATION COMMAND
 warn_of_unused_log() { say "Warning: this cluster does not use the log in $1. To serve that log: $2" >&2; }
 
-# Whether this engine has the volume, with a log in it. A node that keeps its log in memory has a volume too.
-#   volume_has_log VOLUME IMAGE
-volume_has_log() {
-  docker volume inspect "$1" >/dev/null 2>&1 &&
-    docker run --rm --pull never --network none --volume "$1:/data:ro" --entrypoint node "$2" \
-      -e 'process.exit(fs.readdirSync("/data").some((name) => /^log[-.]/.test(name)) ? 0 : 1)' >/dev/null 2>&1
-}
+# Prints those of the volumes that this engine has, with a log in them. A node that keeps its log in memory has a
+# volume too. One container reads them all, because its start takes most of the time.
+#   list_volumes_with_log IMAGE VOLUME...
+list_volumes_with_log() (
+  image=$1
+  shift
+  names=
+  mounts=
+  for volume in "$@"; do
+    docker volume inspect "$volume" >/dev/null 2>&1 || continue
+    names="$names $volume"
+    mounts="$mounts --volume $volume:/volumes/$volume:ro"
+  done
+  [ -z "$names" ] || docker run --rm --pull never --network none $mounts --entrypoint node "$image" -e '
+    for (const volume of process.argv.slice(1))
+      if (fs.readdirSync(`/volumes/${volume}`).some((name) => /^log[-.]/.test(name))) console.log(volume)' $names 2>/dev/null || true
+)
 
 directory_has_log() { ls "$1" 2>/dev/null | grep -q '^log[-.].*ndjson'; }
 

@@ -24,6 +24,8 @@ const FILES_WITH_DEFAULTS = [
 const DEFAULT_PORT = /(?<=_PORT:-|PORT_BASE \|\| )808\d/g;
 /** Three nodes, and a swarm's port for read replicas. */
 const PORTS = 4;
+/** A swarm requires a token. */
+const API_TOKEN = 'the-token-of-its-clients';
 
 export class Clone implements Deployment {
   readonly path = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'a clone ')));
@@ -44,6 +46,7 @@ export class Clone implements Deployment {
     this.name = `replicated-log-start-${port}`;
     const CLUSTER_TOKEN = 'the-token-of-this-clone';
     this.constants = { CLUSTER_TOKEN, COMPOSE_PROJECT_NAME: this.name, STACK: this.name };
+    if (target === 'swarm') this.constants = { ...this.constants, API_TOKEN };
     for (const name of PROJECT_FILES) fs.cpSync(name, join(this.path, name), { recursive: true });
     fs.symlinkSync(resolve('node_modules'), join(this.path, 'node_modules'));
     fs.mkdirSync(join(this.path, 'bin'));
@@ -122,7 +125,8 @@ export class Clone implements Deployment {
       return null;
     });
     const nodes = [0, 1, 2].map((index) => `http://127.0.0.1:${first + index}`);
-    return new ReplicatedLogClient({ nodes, signal: AbortSignal.timeout(2 * DEADLINE_MS) });
+    const signal = AbortSignal.timeout(2 * DEADLINE_MS);
+    return new ReplicatedLogClient({ nodes, signal, token: this.constants.API_TOKEN });
   }
 
   removeFiles(): void {

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { describe, it, type TestContext } from 'node:test';
+import { waitFor } from '../../../harness/support/wait.ts';
 import { skip } from '../docker-clone.ts';
 import { testComposeUpdates } from './docker-updates.ts';
 import { createRealClone, docker } from './real-engine.ts';
@@ -24,11 +25,25 @@ describe('make up in Docker', { skip }, () => {
     }
   });
 
-  it('has a node name its unused volume after a plain `docker compose up`', async (t) => {
+  it('has nodes that exit with 78 if a plain `docker compose up` would hide their log', async (t) => {
     const clone = await create(t);
-    const commands = 'make up DATA_DIR=data && docker compose up -d --wait && docker compose logs';
-    const { output } = await clone.run(commands);
-    assert.match(output, /does not use the log in \/data; .*DATA_DIR=\/data/);
+    assertSucceeded(await clone.run('make up DATA_DIR=data'));
+    await clone.append('Kept');
+    assertSucceeded(await clone.run('make up && docker compose up -d'));
+    await waitFor('the exit', async () =>
+      (await clone.run('docker compose ps -a master')).output.includes('(78)'),
+    );
+    assert.match((await clone.run('docker compose logs master')).output, /\/data has a log/);
+    assertSucceeded(await clone.run('make up DATA_DIR=data'));
+    assert.deepEqual(await clone.read(), ['Kept']);
+  });
+
+  it('starts nothing if an override file publishes a port on every address', async (t) => {
+    const clone = await create(t);
+    const override = `services: { s1: { ports: ["${clone.otherPort}:8081"] } }`;
+    const { errors } = await clone.run(`echo '${override}' >docker-compose.override.yml; make up`);
+    assert.match(errors, /other than loopback, so set API_TOKEN/);
+    assert.equal((await clone.run('docker compose ps -a -q')).output.trim(), '');
   });
 });
 

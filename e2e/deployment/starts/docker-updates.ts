@@ -18,6 +18,12 @@ export function testComposeUpdates(create: Create): void {
     assert.equal((await clone.run('docker compose ps -q')).output.trim(), '');
   });
 
+  it('prints the message of a node that exits with 78', async (t) => {
+    const { code, errors } = await (await create(t)).run('make up MAX_WAITING=none');
+    assert.notEqual(code, 0);
+    assert.match(errors, /^master exited with 78\. Its log:\nconfiguration: MAX_WAITING must be/m);
+  });
+
   it('keeps a log in memory through a change of a setting on all nodes', async (t) => {
     const clone = await create(t);
     assertSucceeded(await clone.run('make up'));

@@ -17,6 +17,16 @@ async function startWithMessage(clone: FakeEngineClone): Promise<FakeEngineClone
   return clone;
 }
 
+for (const target of ['up', 'swarm'] as const) {
+  it(`make ${target} starts in memory and names a log that only a secondary has stored`, async (t) => {
+    const clone = await FakeEngineClone.create(t, target);
+    clone.engine = { ...clone.engine, volumes: { [`${clone.name}_s2`]: ['Stored'] } };
+    const ended = await clone.run(`make ${target}`);
+    assertSucceeded(ended);
+    assert.match(ended.errors, /does not use the log in the .*volume \S+_s2\./);
+  });
+}
+
 describe('make up in Docker', () => {
   testRow({ create: createCompose }, { isSample: !isInDepth });
   testComposeUpdates(createCompose);

@@ -78,6 +78,15 @@ describe('make up without Docker', () => {
     assert.equal((await clone.run("rm -r 'my logs' && make up")).errors, '');
   });
 
+  it('creates files with tokens, logs and messages that only their owner can read', async (t) => {
+    const clone = await createLocal(t);
+    const start = 'umask 022; rm .env; make up DATA_DIR=data API_TOKEN=of-clients WITHOUT=s2';
+    assertSucceeded(await clone.run(start));
+    const files = '.env data .cluster/*.log .cluster/*.json .cluster/authorization';
+    const { code, output } = await clone.run(`find ${files} -type f -perm -004`);
+    assert.deepEqual([code, output], [0, '']);
+  });
+
   it('names a Docker volume of an earlier start', async (t) => {
     const clone = await createLocal(t);
     const { errors } = await clone.run(
