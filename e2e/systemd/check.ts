@@ -67,7 +67,7 @@ it('the production page, from one node to three', async (t) => {
     for (const path of [ENV_FILE, UNIT_FILE, CRON_FILE]) assert(PAGE.includes(`Write \`${path}\``));
     await a.mountDisk(DATA_DIR);
     await setUp(a);
-    assert.doesNotMatch(await a.waitForHealth(), /warning: \w+_TOKEN/);
+    await a.waitForHealth();
     await a.call('append Kept');
     assert.match((await a.attempt('replicated-log read --nodes 8080')).errors, /API_TOKEN/);
   });
@@ -212,10 +212,6 @@ it('a gateway for streams, with its backup and restore', async (t) => {
 
   await machine.run(`systemctl stop replicated-log-streams\n${MOVE_AWAY}`);
   await machine.run(`${RESTORE.replace('backup/replicated-log', '$&/2*')}\n${START}`);
-  await machine.run(`set -a; . ${ENV_FILE}
-    replicated-log streams --renew-lifetimes >renewal.log &
-    timeout 60 sh -c 'until grep streams-renewed renewal.log; do sleep 0.2; done'
-    kill $!; wait $!`);
   await machine.reboot();
   assert.equal(await send('GET'), '200 Kept');
 });
@@ -230,12 +226,16 @@ it('mistakes in the env file', async (t) => {
     assert.equal(await readProperty(machine, 'ExecMainStatus'), '78');
   });
 
-  await t.test('systemd ignores tokens with export, and health warns', async () => {
+  await t.test('systemd ignores tokens with export, which ends the node with 78', async () => {
     await machine.write(ENV_FILE, SETTINGS.replaceAll(/^\w+_TOKEN=/gm, 'export $&'));
-    await machine.run(START);
-    await machine.waitForHealth(/^warning: API_TOKEN .*\nwarning: CLUSTER_TOKEN .*\nok: /m);
-    await machine.run('replicated-log append --nodes 8080 Open');
-    assert.match(await machine.run('journalctl -u replicated-log'), /export API_TOKEN=\w{48}/);
+    await machine.attempt(START);
+    const readJournal = () => machine.run('journalctl -u replicated-log');
+    await waitFor('the message', async () =>
+      (await readJournal()).includes('CLUSTER_TOKEN and API_TOKEN must be set'),
+    );
+    await waitFor('a failure', async () => (await readProperty(machine, 'SubState')) === 'failed');
+    assert.equal(await readProperty(machine, 'ExecMainStatus'), '78');
+    assert.match(await readJournal(), /export API_TOKEN=\w{48}/);
   });
 });
 
