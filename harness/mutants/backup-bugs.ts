@@ -11,7 +11,7 @@ export const BACKUP_BUGS: FeatureBugs = {
       text: "mustConfirm ? 'linearizable' : 'majority'",
       replacement: "'majority'",
       guarantee:
-        'A backup has only committed messages, and warns unless a majority confirms its end',
+        'A backup has only committed messages, and fails unless a majority confirms its end',
     },
   },
   'src/lib/backup/backup-directory.ts': {
@@ -21,15 +21,18 @@ export const BACKUP_BUGS: FeatureBugs = {
       guarantee: 'A backup has all acknowledged messages and their keys, also through a failover',
     },
     'backup: consumers are not copied': {
-      text: 'table === undefined || isOutdated',
-      replacement: 'true',
+      text: 'if (table === undefined) return;',
+      replacement: 'return;',
       guarantee: 'A backup has the consumers, also of nodes without disks',
     },
     'backup: the consumers are saved before the entries': {
       text: 'this.#require((!isNew',
-      replacement:
-        'if (!isNew) this.#saveTable(head.consumers as TableSnapshot, true); this.#require((!isNew',
+      replacement: 'if (!isNew) this.#saveTable(head); this.#require((!isNew',
       guarantee: 'A killed run leaves the previous backup whole',
+    },
+    'backup: a new directory is not marked': {
+      text: 'markBackup(this.#directory);',
+      guarantee: 'No node starts from a backup',
     },
     'backup: a full disk is ignored': {
       text: 'if (!isWritten)',
@@ -42,14 +45,14 @@ export const BACKUP_BUGS: FeatureBugs = {
       text: 'writeFrames(res, core, from, committed)',
       replacement: 'writeFrames(res, core, from, log.length)',
       guarantee:
-        'A backup has only committed messages, and warns unless a majority confirms its end',
+        'A backup has only committed messages, and fails unless a majority confirms its end',
     },
   },
   'src/lib/backup/backup.ts': {
     'backup: any node counts as the master': {
-      text: "isFromMaster: health.role === 'master'",
-      replacement: 'isFromMaster: true',
-      guarantee: 'A backup prefers the master, and warns about consumers from another node',
+      text: 'master === null && hasConsumers',
+      replacement: 'false',
+      guarantee: 'A backup prefers the master, and fails with consumers from another node',
     },
     'backup: each run starts over': {
       text: 'this.#end = end; this.#isFirst = isBlank;',
@@ -57,9 +60,14 @@ export const BACKUP_BUGS: FeatureBugs = {
       guarantee: 'A second backup fetches only what is new',
     },
     'backup: trims are always followed': {
-      text: 'followsTrims ? clusterStart : 1',
-      replacement: 'clusterStart',
+      text: 'followsTrims && master !== null',
+      replacement: 'master !== null',
       guarantee: 'A backup keeps trimmed messages, unless `--trim` is given',
+    },
+    'backup: a trim by mistake is followed': {
+      text: 'Math.min(clusterStart, retainedStart)',
+      replacement: 'mayTrim ? clusterStart : 1',
+      guarantee: '`--trim` keeps what the retention would keep',
     },
   },
   'src/lib/server/storage/storage.ts': {

@@ -103,7 +103,9 @@ async function sendBackup(
   log.requireReadable(from, committed);
   writeHead(res, 200, HEADERS);
   const isSent = req.method !== 'HEAD' && (await writeFrames(res, core, from, committed));
-  if (isSent && req.headers['backup-state'] !== 'copying') port.recordBackup();
+  // Another node may lag, so its copy may be partial.
+  const isWhole = isSent && core.role === 'master';
+  if (isWhole && req.headers['backup-state'] !== 'copying') port.recordBackup();
   if (!res.destroyed) res.end();
 }
 
