@@ -7,12 +7,14 @@ import json
 import os
 import sys
 
+from ._arguments import _redact
 from ._client import Log
 
 
 def main(command: str = "", *messages: str) -> None:
     # Every argument of `append` is a message, even if it begins with a dash.
-    words = [command, "--", *messages] if command == "append" else [command, *messages]
+    # No other valid argument has an "@", and the parser's errors would print the password of a URL.
+    words = [command, "--", *messages] if command == "append" else [_redact(word) for word in (command, *messages)]
     arguments = _create_parser().parse_args(words if command else [])
     nodes = os.environ.get("NODES", "http://127.0.0.1:8080,http://127.0.0.1:8081").split(",")
     log = Log(*nodes, token=os.environ.get("API_TOKEN"))
