@@ -9,8 +9,14 @@ import {
   type HasUrl,
   mustAppend,
   request,
+  untilHealth,
 } from '../../harness/support/http/client.ts';
-import { kill, newDiskCluster, startRecovered } from '../../harness/support/nodes/local.ts';
+import {
+  kill,
+  newDiskCluster,
+  startCluster,
+  startRecovered,
+} from '../../harness/support/nodes/local.ts';
 
 const FULL_DISK = {
   NODE_OPTIONS: `--import=${new URL('faulty-disk.mjs', import.meta.url).href}`,
@@ -29,6 +35,14 @@ describe('the time of the last backup', () => {
     const before = Date.now() / 1000;
     assert.equal((await request(`${master.url}/backup`)).status, 200);
     await metrics.expect(master, { backup: [before, Date.now() / 1000] });
+  });
+
+  it('is not set by such a response of a secondary, which may lag', async (t) => {
+    const { master, s1 } = await startCluster(t, { count: 1 });
+    await mustAppend(master, { message: 'a' });
+    await untilHealth(s1, { committed: 1 });
+    assert.equal((await request(`${s1.url}/backup`)).status, 200);
+    await assertNoBackup(s1);
   });
 
   it('stays as it is if the command has received everything, but cannot store it', async (t) => {
