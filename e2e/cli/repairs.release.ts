@@ -179,12 +179,9 @@ describe('the command', { concurrency: 2 }, () => {
     });
     await client.deleteConsumer('audit');
     assert.match((await run('trim --before 2').ended).errors, /jobs loses 1 unfinished message\n/);
-    const { code, errors } = await run('consumers reset jobs --since 2999-01-01').ended;
+    const { code, errors } = await run('consumers reset jobs --since 0s').ended;
     assert.equal(code, 0);
-    assert.match(
-      errors,
-      /2999-01-01 00:00:00 \+05:30.*loses 4 .*in the future.*replay jobs instead\n$/s,
-    );
+    assert.match(errors, /--since is .* \+05:30.*loses 4 .*replay jobs instead\n$/s);
     const failed = await run('consumers reset nobody --since 1h --json').ended;
     assert.equal(JSON.parse(failed.errors).problem, 'no-such-consumer');
   });
@@ -193,14 +190,12 @@ describe('the command', { concurrency: 2 }, () => {
     skip: noTerminal,
   }, async (t) => {
     const { client, runOnTerminal } = await start(t);
-    for (const line of ['trim --until 2999-01-01', 'consumers reset jobs --since 0s']) {
-      const run = runOnTerminal(line);
-      await waitFor('the countdown', () => run.output.includes('begins in 10 s'));
-      run.child.stdin?.write('\x03');
-      assert.equal((await run.ended).code, 130);
-      assert.equal(await listStates(client), '1 dead, 2 dead, 3 retrying, 4 snoozed');
-    }
-    for (const line of ['trim --until 1h', 'trim --until 2999-01-01 --yes'])
+    const run = runOnTerminal('consumers reset jobs --since 0s');
+    await waitFor('the countdown', () => run.output.includes('begins in 10 s'));
+    run.child.stdin?.write('\x03');
+    assert.equal((await run.ended).code, 130);
+    assert.equal(await listStates(client), '1 dead, 2 dead, 3 retrying, 4 snoozed');
+    for (const line of ['trim --until 1h', 'consumers reset jobs --since 0s --yes'])
       assert.doesNotMatch(await runOnTerminal(line).succeeded(), /Ctrl-C/);
     assert.equal(await listStates(client), '');
   });
@@ -210,8 +205,8 @@ describe('the command', { concurrency: 2 }, () => {
   }, async (t) => {
     const { runOnTerminal } = await start(t);
     assert.match(
-      await runOnTerminal('trim --until 2999-01-01').succeeded(),
-      /begins in 1 s.*the log begins at seq 7/s,
+      await runOnTerminal('consumers reset jobs --since 0s').succeeded(),
+      /begins in 1 s.*reset the consumer jobs to seq 7/s,
     );
   });
 });

@@ -38,13 +38,8 @@ export class LossNotice {
     this.#warnings.push(text);
   }
 
-  /** @param futureEffect what the command does if the time is in the future */
-  addTime(option: string, time: Date, futureEffect: string): void {
+  addTime(option: string, time: Date): void {
     this.add(`--${option} is ${describeTime(time)}`);
-    if (time.getTime() > Date.now())
-      this.warn(
-        `--${option} is in the future, so the ${this.#action} ${futureEffect}; check the time zone`,
-      );
   }
 
   addLoss(name: string, count: number | null): void {

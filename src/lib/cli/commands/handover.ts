@@ -1,5 +1,6 @@
 /** `replicated-log handover`: transfers leadership to another member. */
 import { NoAnswerError, ProblemError } from '../../../client.ts';
+import { rejectPassword } from '../argument-checks.ts';
 import { createClient, envVar, NODES, THRESHOLDS } from '../cluster.ts';
 import type { Command } from '../command.ts';
 import { CommandError, EXIT, note, UsageError } from '../errors.ts';
@@ -16,6 +17,7 @@ CLUSTER_TOKEN is sent to the master, if it is set.`,
   async run(call) {
     const [to, ...more] = call.operands;
     if (more.length > 0) throw new UsageError('handover takes at most one member');
+    rejectPassword('MEMBER', to ?? '');
     const clusterToken = envVar('CLUSTER_TOKEN');
     const client = createClient(call);
     // The request times out only after a minute, so report the wait in case the master hangs.

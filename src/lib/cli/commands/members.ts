@@ -1,5 +1,6 @@
 /** `replicated-log members`: lists the members and read replicas, and changes the membership. */
 import type { ListedMember, MemberList, Retry } from '../../../client.ts';
+import { rejectPassword } from '../argument-checks.ts';
 import { fetchHealth } from '../await-health.ts';
 import { createClient, envVar, isAllUnreachable, NODES, THRESHOLDS } from '../cluster.ts';
 import { buildClusterView, type ClusterView } from '../cluster-view.ts';
@@ -27,6 +28,7 @@ If they are set, CLUSTER_TOKEN is sent to the master with a change, and API_TOKE
     if (action !== undefined && (!['add', 'remove'].includes(action) || !id || more.length > 0)) {
       throw new UsageError('expected members, members add NAME or members remove NAME');
     }
+    rejectPassword('NAME', id ?? '');
     const isCommitted = id === undefined || (await change(call, id, action === 'add'));
     const list = await createClient(call).members();
     if (list.members.length === 0) {
