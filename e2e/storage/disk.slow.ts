@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
+import { dirname } from 'node:path';
 import { describe, it } from 'node:test';
 import {
   append,
@@ -158,6 +159,14 @@ describe('a data directory at startup', () => {
     await waitForLength([refilled], 3);
     assert.deepEqual(await messages(refilled), ['a', 'b', 'c']);
     assert.equal((await append(master, { message: 'd', w: 2 })).status, 201);
+  });
+
+  it('that is one level above a log causes exit code 78', async (t) => {
+    const cluster = processes.newDiskCluster(t);
+    await kill(await cluster.startRecovered());
+    const above = cluster.node('master').spawn({ DATA_DIR: dirname(cluster.directory('master')) });
+    assert.equal(await above.exited(), 78);
+    assert.match(above.stderr, /^configuration: DATA_DIR .* would hide the log in .*master\. /);
   });
 
   it('that another process uses causes exit code 75 and does not disturb that process', async (t) => {

@@ -13,10 +13,10 @@ interface Inode {
   /** The number of bytes that are guaranteed to survive. */
   synced: number;
   /**
-   * Whether a sync has failed. Like the OS, the disk reports the error once, and later syncs
-   * succeed without persisting anything.
+   * The bytes that a failed sync has left unwritten. Like the OS, the disk reports the error once.
+   * Later syncs succeed without persisting anything, until these bytes have been written again.
    */
-  hasFailed?: boolean;
+  hole?: { readonly from: number; readonly to: number } | null;
 }
 
 type Names = ReadonlyMap<string, Inode>;
@@ -31,7 +31,7 @@ export class CrashDisk {
   callsLeft = Number.POSITIVE_INFINITY;
   /** The probability that a file sync fails. */
   failureRate = 0;
-  /** The remaining free space. */
+  /** The remaining free space. As on a copy-on-write file system, an overwrite needs space too. */
   freeBytes = Number.POSITIVE_INFINITY;
   canTruncate = true;
   readonly #dice: Dice;
@@ -164,6 +164,7 @@ export class CrashDisk {
         const added = from.subarray(offset, offset + written);
         const { bytes } = inode;
         inode.bytes = Buffer.concat([bytes.subarray(0, at), added, bytes.subarray(at + written)]);
+        fillHole(inode, at, at + written);
         return written;
       }),
       ftruncateSync: call((fd: number, length: number) => {
@@ -239,13 +240,20 @@ export class CrashDisk {
   #sync(fd: number): void {
     const inode = this.#open.get(fd);
     if (inode === null) this.#states = [this.#names];
-    if (!inode || inode.hasFailed) return;
+    if (!inode || inode.hole) return;
     if (this.#dice.chance(this.failureRate)) {
-      inode.hasFailed = true;
+      inode.hole = { from: inode.synced, to: inode.bytes.length };
       throw failure('EIO');
     }
     inode.synced = inode.bytes.length;
   }
+}
+
+/** Records a write of the bytes `from..to`. */
+function fillHole(inode: Inode, from: number, to: number): void {
+  const { hole } = inode;
+  if (!hole || from > hole.from || to <= hole.from) return;
+  inode.hole = to < hole.to ? { from: to, to: hole.to } : null;
 }
 
 function statOf({ ino, bytes }: Inode): { dev: number; ino: number; size: number } {

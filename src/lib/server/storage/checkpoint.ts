@@ -42,6 +42,16 @@ export function readCheckpoint(directory: Directory, bootId: string): Checkpoint
   return stored !== null && (stored.machineRun ?? bootId) === bootId ? stored : null;
 }
 
+/**
+ * How many bytes at the start of a segment are known to be synced; infinite if all are. A checkpoint
+ * of `FSYNC=never` proves only that they were written.
+ */
+export function readSyncedBytes(directory: Directory, segment: number): number {
+  const stored = parseCheckpoint(directory.readText(CHECKPOINT_NAME) ?? '');
+  if (stored === null || stored.machineRun !== null || stored.segment < segment) return 0;
+  return stored.segment === segment ? stored.bytes : Number.POSITIVE_INFINITY;
+}
+
 /** Parses the trimmed text of the file. Returns null if it is torn or damaged. */
 export function parseCheckpoint(text: string): StoredCheckpoint | null {
   try {
