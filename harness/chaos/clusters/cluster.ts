@@ -17,6 +17,9 @@ export function linkName({ from, to }: Link): string {
   return `${from} to ${to}`;
 }
 
+/** No fault removes a part of a node's synced data, so `data-lost` is a defect too. */
+const DEFECT_EVENTS = ['defect', 'handler-failed', 'data-lost'];
+
 export abstract class Cluster {
   readonly kind: ClusterKind;
   readonly mode: Mode;
@@ -67,7 +70,7 @@ export abstract class Cluster {
   findings(): Finding[] {
     const defects = this.nodes
       .flatMap((node) => this.logLines(node))
-      .filter(({ event }) => event === 'defect' || event === 'handler-failed')
+      .filter(({ event }) => DEFECT_EVENTS.includes(event))
       .map((line) => ({ name: 'defect', detail: JSON.stringify(line) }));
     return [...this.#badExits, ...defects];
   }

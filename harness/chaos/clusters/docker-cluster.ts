@@ -142,6 +142,8 @@ export class DockerCluster extends Cluster {
       environment: {
         ...environment,
         ...(this.mode === 'disk' ? { DATA_DIR: '/data' } : {}),
+        // The ports are published on loopback.
+        ALLOW_ANONYMOUS: 'true',
         ...this.settings(node),
       },
       user: `${process.getuid?.() ?? 1000}:${process.getgid?.() ?? 1000}`,

@@ -6,6 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Launcher } from '../../../src/lib/launcher/launcher.ts';
 import { freePort } from '../../../src/lib/launcher/ports.ts';
+import { EXIT_CANNOT_WRITE, EXIT_IO } from '../../../src/lib/server/storage/disk.ts';
 import type { Dice } from '../../server/support.ts';
 import { SMALL_DISK_URL } from '../../support/disk/segment-files.ts';
 import { type LogLine, type NodeProcess, PROCESSES } from '../../support/nodes/node-process.ts';
@@ -13,11 +14,12 @@ import { Cluster, type Link, linkName } from './cluster.ts';
 import { Machines } from './machines.ts';
 import { FaultyProxy, LINK_FAULTS, type LinkFault, randomStrength } from './proxy.ts';
 
-/** The exit code after a failed sync. */
-const EXIT_IO = 74;
-
 /** How long to wait for the node to hit the failing sync, in ms. */
 const SYNC_MS = 1000;
+
+function lacksRoomToStart({ exitStatus, stderr }: NodeProcess): boolean {
+  return exitStatus === EXIT_CANNOT_WRITE && stderr.includes('too full to rewrite');
+}
 
 export class LocalCluster extends Cluster {
   readonly linkFaults = LINK_FAULTS;
@@ -49,7 +51,18 @@ export class LocalCluster extends Cluster {
     return this.#launcher.node(node).incarnations.length;
   }
 
+  /** If the disk is too full for the start, makes room as an operator does, and starts again. */
   async start(node: string): Promise<void> {
+    try {
+      await this.#spawn(node);
+    } catch (error) {
+      if (!lacksRoomToStart(this.#current(node))) throw error;
+      this.machines.repair(node, 'full');
+      await this.#spawn(node);
+    }
+  }
+
+  async #spawn(node: string): Promise<void> {
     const { machines } = this;
     machines.losePower(node);
     for (const proxy of this.#proxiesTo(node)) await proxy.listen();
@@ -63,7 +76,8 @@ export class LocalCluster extends Cluster {
     const child = this.#launcher.node(node).spawn({ NODE_OPTIONS });
     child.exited().then((code) => {
       const how = `exited on its own with ${code}: ${child.stderr.slice(-2000)}`;
-      if (!this.#expectedExits.has(child)) this.recordBadExit(node, how);
+      if (!this.#expectedExits.has(child) && !lacksRoomToStart(child))
+        this.recordBadExit(node, how);
     });
     await child.listening();
   }

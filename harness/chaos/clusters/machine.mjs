@@ -55,23 +55,36 @@ function setFreeBytes(free) {
   }
 }
 
-/** The inode whose sync failed in the previous incarnation, if any. */
-const unwrittenIno =
-  fs.existsSync(remembered) && JSON.parse(fs.readFileSync(remembered, 'utf8')).ino;
+/** The file whose sync failed in the previous incarnation, and how much of it is on the disk. */
+let damaged = fs.existsSync(remembered) ? JSON.parse(fs.readFileSync(remembered, 'utf8')) : null;
+if (damaged !== null) {
+  const stats = fs.statSync(damaged.path, { throwIfNoEntry: false });
+  if (stats !== undefined) recordRewrite(stats, 0, 0);
+}
 
+/** A rewrite of the bytes `from..to` makes their pages dirty again, so a power loss keeps them. */
+function recordRewrite({ ino, size }, from, to) {
+  if (ino !== damaged?.ino || from > damaged.size) return;
+  damaged.size = Math.max(damaged.size, to);
+  if (damaged.size < size) return;
+  consumeTrigger(remembered);
+  damaged = null;
+}
+
+// The disk is copy-on-write, like btrfs and ZFS: an overwrite needs space too.
 fs.writeSync = function writeOnDisk(fd, bytes, offset, length, position) {
   const stats = fs.fstatSync(fd);
-  // Without room for a copy, a node rewrites that file in place. That needs no space, and makes
-  // its pages dirty again, so a power loss no longer discards them.
-  if (stats.ino === unwrittenIno && position + length <= stats.size) {
-    consumeTrigger(remembered);
-    return writeSync(fd, bytes, offset, length, position);
-  }
   const free = stats.isFile() ? freeBytes() : null;
-  if (free === null) return writeSync(fd, bytes, offset, length, position);
   if (free === 0) throw systemError('ENOSPC', 'write');
-  const written = writeSync(fd, bytes, offset, Math.min(length, free), position);
-  setFreeBytes(free - written);
+  const written = writeSync(
+    fd,
+    bytes,
+    offset,
+    free === null ? length : Math.min(length, free),
+    position,
+  );
+  if (free !== null) setFreeBytes(free - written);
+  recordRewrite(stats, position, position + written);
   return written;
 };
 
@@ -86,6 +99,9 @@ fs.unlinkSync = function unlinkOnDisk(path) {
 
 /** The synced size of each file, by inode. Files that exist at startup count as synced. */
 const synced = new Map();
+/** The number of each file's newest finished sync, by inode. */
+const newestSyncs = new Map();
+let syncsBegun = 0;
 const { DATA_DIR = '' } = process.env;
 for (const name of fs.existsSync(DATA_DIR) ? fs.readdirSync(DATA_DIR) : []) {
   const { ino, size } = fs.statSync(`${DATA_DIR}/${name}`);
@@ -108,7 +124,14 @@ function consumeTrigger(path) {
 function beginSync(fd) {
   const stats = fs.fstatSync(fd);
   const { ino, size } = stats;
-  const recordSize = () => synced.set(ino, size);
+  syncsBegun += 1;
+  const number = syncsBegun;
+  const recordSize = () => {
+    // A blocking sync can overtake one in the background.
+    if (number < (newestSyncs.get(ino) ?? 0)) return;
+    newestSyncs.set(ino, number);
+    synced.set(ino, size);
+  };
   if (!stats.isFile() || !fs.existsSync(sync)) return recordSize;
   const path = fs.readlinkSync(`/proc/self/fd/${fd}`);
   // A node survives a failed repair, and a failed save of its consumers' progress, so the trigger

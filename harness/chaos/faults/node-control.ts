@@ -79,9 +79,10 @@ export class NodeControl {
   }
 
   async #watchRecovery(master: string, recovery: Recovery): Promise<void> {
+    // Higher than the recovery's if the first attempt to start has found the disk too full.
+    const incarnation = this.cluster.incarnation(master);
     const isWaiting = () =>
-      this.cluster.incarnation(master) === recovery.incarnation &&
-      recovery.to === Number.POSITIVE_INFINITY;
+      this.cluster.incarnation(master) === incarnation && recovery.to === Number.POSITIVE_INFINITY;
     while (isWaiting() && !this.run.isOver) {
       const health = await fetchHealth(this.cluster.url(master));
       const isOver = health !== null && health.status !== 'recovering';
