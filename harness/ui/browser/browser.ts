@@ -26,6 +26,9 @@ export const skip = existsSync(CHROMIUM) ? false : `no browser installed: ${CHRO
 /** The header that marks a response as mocked by a test. */
 export const MOCKED = 'x-played';
 
+/** A public host name, which the browser resolves to this machine. */
+export const PUBLIC_NAME = 'site.example';
+
 /** The functions that close each test's pages. */
 const closers = new WeakMap<TestContext, (() => Promise<void>)[]>();
 
@@ -48,7 +51,8 @@ let browser: Promise<Browser> | null = null;
 
 /** Returns the browser of this test process, launching it on first use. */
 export function launch(): Promise<Browser> {
-  browser ??= chromium.launch({ executablePath: CHROMIUM, args: ['--disable-gpu'] });
+  const args = ['--disable-gpu', `--host-resolver-rules=MAP ${PUBLIC_NAME} 127.0.0.1`];
+  browser ??= chromium.launch({ executablePath: CHROMIUM, args });
   return browser;
 }
 

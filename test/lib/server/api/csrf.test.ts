@@ -9,7 +9,7 @@ import { FORWARDED } from '../../../../src/lib/server/wire/forwarded.ts';
 
 type RequestHeaders = Record<string, string>;
 
-/** Headers that every browser sends. A page can change the first, but cannot remove either. */
+/** The usual headers of a browser. */
 const BROWSER = { 'accept-language': 'en', 'accept-encoding': 'gzip, deflate' };
 const JSON_TYPE = { 'content-type': 'application/json' };
 
@@ -63,6 +63,12 @@ describe('a page that uses DNS rebinding', () => {
       'user-agent': 'accept-encoding',
       'Accept-Encoding': 'gzip, deflate',
     },
+    'a Range, which disables compression': {
+      'Accept-Language': 'en',
+      'Accept-Encoding': 'identity',
+      Range: 'bytes=0-',
+    },
+    'no language, as in a headless browser': { 'User-Agent': 'Mozilla/5.0 (KHTML, like Gecko)' },
     'a hidden origin': { ...BROWSER, origin: 'null' },
     'the mark of a forwarded request': { ...BROWSER, [FORWARDED]: '1' },
     'a local X-Forwarded-Host': { ...BROWSER, 'x-forwarded-host': 'localhost' },
@@ -141,6 +147,7 @@ describe('without a token', () => {
       node: { ...BROWSER, 'accept-language': '*', 'sec-fetch-mode': 'cors' },
       deno: { 'accept-language': '*', 'accept-encoding': 'gzip,br' },
       python: { 'accept-encoding': 'gzip, deflate' },
+      powershell: { 'user-agent': 'Mozilla/5.0 (Windows NT 10.0; en-US) PowerShell/7.4.6' },
     };
     const pod = 'log-1.log.default.svc.cluster.local:8081';
     for (const host of ['s1:8081', pod, 'log1.example.com']) {
