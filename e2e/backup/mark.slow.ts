@@ -39,6 +39,7 @@ describe('the mark of a backup', { concurrency: 2 }, () => {
     const { path } = await startBackedUp(t);
     const DATA_DIR = join(newDirectory(t), "Ann's copy");
     execFileSync('sh', ['-c', 'mkdir "$1" && cp "$0"/* "$1"', path, DATA_DIR]);
+    assert(isMarked(DATA_DIR));
     const before = describeFiles(DATA_DIR);
     const { command, env } = programOf('cli');
     const environment = { ...env, DATA_DIR, PORT: String(await freePort()) };
