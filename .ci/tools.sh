@@ -76,6 +76,6 @@ install_runtimes() {
 install_tools() {
   install_debian promtool:prometheus "${CHROMIUM:-chromium-headless-shell}:chromium-headless-shell" zsh:zsh ps:procps \
     '/usr/lib/postgresql/*/bin/initdb:postgresql' pgbouncer:pgbouncer curl:curl jq:jq \
-    mkfs.xfs:xfsprogs mkfs.btrfs:btrfs-progs "$@" &&
+    mkfs.ext4:e2fsprogs mkfs.xfs:xfsprogs mkfs.btrfs:btrfs-progs "$@" &&
     install_kustomize && install_python_tools && install_python_apps && install_runtimes
 }

@@ -3,6 +3,7 @@
  * prefix of the unsynced data, and a random prefix of the directory changes since the last
  * directory sync.
  */
+import { DIRECT_IO_FLAG } from '../../../src/lib/platform/os.ts';
 import type { Disk } from '../../../src/lib/server/storage/disk.ts';
 import type { Dice } from '../support.ts';
 import { failure } from './support.ts';
@@ -34,11 +35,15 @@ export class CrashDisk {
   /** The remaining free space. As on a copy-on-write file system, an overwrite needs space too. */
   freeBytes = Number.POSITIVE_INFINITY;
   canTruncate = true;
+  /** Whether a rewrite persists the bytes of a failed sync. On ext4 it may not. */
+  canFillHoles = true;
   readonly #dice: Dice;
   #names: Names = new Map();
   /** The directory's state at its last sync, and after each change since. */
   #states: Names[] = [this.#names];
   readonly #open = new Map<number, Inode | null>();
+  /** The descriptors whose reads bypass the page cache. */
+  readonly #direct = new Set<number>();
   #numbers = 10;
   #run = 0;
 
@@ -150,9 +155,12 @@ export class CrashDisk {
         if (run === this.#run) this.#open.delete(fd);
         done(null);
       },
-      readSync: call((fd: number, into: Buffer, offset: number, length: number, at: number) =>
-        this.#inode(fd).bytes.copy(into, offset, at, at + length),
-      ),
+      readSync: call((fd: number, into: Buffer, offset: number, length: number, at: number) => {
+        const { bytes, hole } = this.#inode(fd);
+        const visible =
+          hole && this.#direct.has(fd) ? Buffer.from(bytes).fill(0, hole.from) : bytes;
+        return visible.copy(into, offset, at, at + length);
+      }),
       writeSync: call((fd: number, from: Buffer, offset: number, count: number, at: number) => {
         if (this.freeBytes === 0) throw failure('ENOSPC');
         const written = Math.min(count, this.freeBytes);
@@ -164,7 +172,7 @@ export class CrashDisk {
         const added = from.subarray(offset, offset + written);
         const { bytes } = inode;
         inode.bytes = Buffer.concat([bytes.subarray(0, at), added, bytes.subarray(at + written)]);
-        fillHole(inode, at, at + written);
+        if (this.canFillHoles) fillHole(inode, at, at + written);
         return written;
       }),
       ftruncateSync: call((fd: number, length: number) => {
@@ -220,11 +228,12 @@ export class CrashDisk {
     this.#states.push(names);
   }
 
-  /** @param mode a number for `O_CREAT` without `O_TRUNC` */
+  /** @param mode a number for `O_CREAT` without `O_TRUNC`, or for `O_DIRECT` */
   #openFile(path: string, mode: string | number): number {
     this.#numbers += 1;
     const fd = this.#numbers;
     const name = keyOf(path);
+    if (typeof mode === 'number' && mode & (DIRECT_IO_FLAG ?? 0)) this.#direct.add(fd);
     const isNew = !this.#names.has(name);
     const flags = typeof mode === 'string' ? mode : isNew ? 'w' : 'r+';
     if (flags === 'wx' && !isNew) throw failure('EEXIST');

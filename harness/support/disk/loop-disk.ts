@@ -1,4 +1,4 @@
-/** Real file systems on loop devices, which a test can fill. */
+/** Real file systems on loop devices, which a test can fill, and whose writes can fail. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -7,37 +7,64 @@ import type { TestContext } from 'node:test';
 import { tryWrite } from '../../../src/lib/server/storage/disk.ts';
 
 const MIB = 1024 * 1024;
-/** XFS needs 300 MB. The image is sparse. */
-const IMAGE_BYTES = 320 * MIB;
-const MKFS_OPTIONS = {
-  xfs: [],
+const FILE_SYSTEMS = {
+  ext4: { bytes: 48 * MIB, options: ['-m0', '-b4096', '-Elazy_itable_init=0,lazy_journal_init=0'] },
+  xfs: { bytes: 304 * MIB, options: [] },
   // With larger nodes, a small btrfs that was once full may have no room for metadata, even when it is empty again.
-  btrfs: ['--nodesize', '4096'],
+  btrfs: { bytes: 128 * MIB, options: ['-msingle', '--nodesize', '4096'] },
 };
-export type FileSystem = keyof typeof MKFS_OPTIONS;
+type FileSystem = keyof typeof FILE_SYSTEMS;
+
+export interface LoopDisk {
+  /** The mount point. */
+  readonly path: string;
+  /** While `work` runs, the device fails writes to unused data blocks, as a full thin pool does. */
+  failWrites(work: () => Promise<unknown>): Promise<void>;
+  /** Empties the page cache. No file may be open. */
+  remount(): void;
+}
 
 /**
- * Returns the path of an empty file system, which is removed after the test. If this machine cannot
- * create or mount it, skips the test and returns null.
+ * Returns an empty file system, which is removed after the test. If this machine cannot create or
+ * mount it, skips the test and returns null.
  */
-export function newLoopDisk(t: TestContext, type: FileSystem): string | null {
+export function newLoopDisk(t: TestContext, type: FileSystem): LoopDisk | null {
+  const { bytes, options } = FILE_SYSTEMS[type];
   const parent = fs.mkdtempSync(join(tmpdir(), 'loop-'));
-  const image = join(parent, 'image');
+  const pool = join(parent, 'pool');
+  const image = join(pool, 'image');
   const path = join(parent, 'disk');
-  fs.mkdirSync(path);
-  fs.writeFileSync(image, '');
-  fs.truncateSync(image, IMAGE_BYTES);
-  const isMounted =
-    spawnSync(`mkfs.${type}`, ['-q', ...MKFS_OPTIONS[type], image]).status === 0 &&
-    spawnSync('mount', ['-o', 'loop', image, path]).status === 0;
+  for (const directory of [pool, path]) fs.mkdirSync(directory);
   t.after(() => {
-    // Lazily, because a test's nodes stop after this.
-    if (isMounted) execFileSync('umount', ['-l', path]);
+    for (const mounted of [path, pool]) spawnSync('umount', ['-l', mounted]);
     fs.rmSync(parent, { recursive: true });
   });
-  if (isMounted) return path;
-  t.skip(`needs root, a loop device, mkfs.${type}, and a Linux kernel with ${type}`);
-  return null;
+  const commands = [
+    ['mount', '-t', 'tmpfs', '-o', `size=${bytes + 8 * MIB}`, 'tmpfs', pool],
+    ['truncate', '-s', String(bytes), image],
+    [`mkfs.${type}`, '-q', ...options, image],
+    ['mount', '-o', 'loop', image, path],
+  ] as const;
+  if (!commands.every(([command, ...args]) => spawnSync(command, args).status === 0)) {
+    t.skip(`needs root, a loop device, mkfs.${type}, and a Linux kernel with ${type}`);
+    return null;
+  }
+  return {
+    path,
+    async failWrites(work) {
+      // Metadata must stay writable. On btrfs, only the large unused ranges are for data.
+      execFileSync('fallocate', ['-l', String(bytes), image]);
+      execFileSync('sync', ['-f', path]);
+      execFileSync('fstrim', ['-m', type === 'btrfs' ? '1M' : '4K', path]);
+      fillDisk(join(pool, 'filler'));
+      await work();
+      fs.rmSync(join(pool, 'filler'));
+    },
+    remount() {
+      execFileSync('umount', [path]);
+      execFileSync('mount', ['-o', 'loop', image, path]);
+    },
+  };
 }
 
 /** Creates a file that takes all free space but about `freeBytes`. */

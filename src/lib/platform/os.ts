@@ -1,5 +1,5 @@
 /** What the operating system supports. Code outside this folder uses these facts, and never the OS's name. */
-import { readFileSync } from 'node:fs';
+import { constants, readFileSync } from 'node:fs';
 
 export const IS_WINDOWS = process.platform === 'win32';
 
@@ -11,6 +11,9 @@ export const CAN_SYNC_DIRECTORY = !IS_WINDOWS;
 export const CAN_REPLACE_OPEN_FILE = !IS_WINDOWS;
 /** Whether there are sessions, process groups, SIGSTOP and SIGCONT. */
 export const HAS_JOB_CONTROL = !IS_WINDOWS;
+
+/** The flag of `open` that bypasses the page cache; null if the OS has none. Only Linux has one. */
+export const DIRECT_IO_FLAG: number | null = constants.O_DIRECT ?? null;
 
 /** An id that changes whenever the machine boots; null if the OS has none. Only Linux has one. */
 export function readBootId(path = '/proc/sys/kernel/random/boot_id'): string | null {

@@ -8,6 +8,7 @@ import { type Fsync, TestNode } from '../../../../harness/server/storage/io-work
 import { append, failure, openError, using } from '../../../../harness/server/storage/support.ts';
 import { messagesOf } from '../../../../harness/server/support.ts';
 import { newDirectory } from '../../../../harness/support/directory.ts';
+import { DIRECT_IO_FLAG } from '../../../../src/lib/platform/os.ts';
 import { CHECKPOINT_NAME } from '../../../../src/lib/server/storage/checkpoint.ts';
 import { RESERVE_BYTES, RESERVE_NAME } from '../../../../src/lib/server/storage/reserved-space.ts';
 
@@ -104,6 +105,19 @@ describe('a start on a full copy-on-write disk', () => {
       await assertSurvivesPowerLoss(node, ['one', text]);
     });
   }
+
+  it('exits with 73 if the rewrite does not reach the disk', {
+    skip: DIRECT_IO_FLAG === null,
+  }, async () => {
+    const node = await stoppedNode(['one']);
+    await failSync(node, ['two']);
+    node.files.canFillHoles = false;
+    assert.equal(startOnFullDisk(node), false);
+    assert.equal(node.exit?.exitCode, 73);
+    assert.match(String(node.exit?.message), /needs a whole copy/);
+    assert.ok(node.start());
+    await assertSurvivesPowerLoss(node, ['one', 'two']);
+  });
 
   it('does not take a checkpoint of FSYNC=never for a sync', async () => {
     const { files } = await stoppedNode(['one'], 'never');
