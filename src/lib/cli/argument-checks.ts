@@ -1,6 +1,6 @@
 /**
- * The mistakes that every command rejects before it runs: an empty argument, two targets,
- * and a URL with a password. Each check throws a UsageError.
+ * The mistakes that every command rejects before it runs: an empty argument, and a URL with a
+ * password. Each check throws a UsageError.
  */
 import { redactCredentials } from '../protocol/outbound/credentials.ts';
 import { UsageError } from './errors.ts';
@@ -8,8 +8,6 @@ import { UsageError } from './errors.ts';
 const EMPTY_HINT = 'if it comes from a variable, set that';
 /** The placeholders of the values that an application chooses, such as the tag `email:ann@example.org`. */
 const APPLICATION_VALUES = ['TAGS', 'KEY', 'PREFIX'];
-/** The options that select a cluster or its messages. For any other, the last value overrides the earlier ones. */
-const TARGET_OPTIONS = ['nodes', 'from', 'since', 'before', 'until'];
 
 export interface ValueRules {
   /** The placeholder for its value in the help; null for a boolean flag. */
@@ -25,8 +23,6 @@ export function checkOptionValues(name: string, rules: ValueRules, values: reado
       throw new UsageError(`--${name} is empty; ${EMPTY_HINT}`);
     if (!APPLICATION_VALUES.includes(rules.value ?? '')) rejectPassword(`--${name}`, value);
   }
-  if (TARGET_OPTIONS.includes(name) && new Set(values).size > 1)
-    throw new UsageError(`--${name} is given with different values; pass it once`);
 }
 
 export function checkOperand(operand: string): void {

@@ -77,25 +77,6 @@ describe('an empty argument', () => {
   }
 });
 
-describe('an option that is given twice', () => {
-  for (const [name, option] of [
-    ['trim', 'nodes'],
-    ['trim', 'before'],
-    ['trim', 'until'],
-    ['consumers', 'from'],
-    ['consumers', 'since'],
-  ] as const) {
-    it(`is rejected for two values of ${name} --${option}`, () => {
-      const error = { exitCode: 64, message: /is given with different values/ };
-      assert.throws(() => parse(name, `--${option}=1`, `--${option}=2`), error);
-      assert.equal(parse(name, `--${option}=1`, `--${option}=1`).text(option), '1');
-    });
-  }
-
-  it('has its last value if it selects no data', () =>
-    assert.equal(parse('streams', '--port=1', '--port=2').text('port'), '2'));
-});
-
 describe('a password', () => {
   for (const address of ADDRESSES_WITH_PASSWORD) {
     it(`is rejected and not printed for ${JSON.stringify(address)}`, async (t) => {
