@@ -4,7 +4,7 @@
  */
 import { existsSync } from 'node:fs';
 import type { Directory } from './directory.ts';
-import { EXIT_OTHER_MEMBERS, StorageError } from './disk.ts';
+import { EXIT_WRONG_DIRECTORY, StorageError } from './disk.ts';
 
 export const MARK_NAME = 'is-backup';
 /** The content of the file. Only its existence counts. */
@@ -26,7 +26,7 @@ export function assertNoBackup(directory: Directory): void {
   const problem = `DATA_DIR ${path} is a backup, and a node that starts from it can lose acknowledged messages`;
   const command = `replicated-log restore ${quote(path)} ${quote(`${path}-restored`)}`;
   const advice = `To replace one node of a running cluster, start it with an empty DATA_DIR. To restore the whole cluster, write a new DATA_DIR for each node: ${command}`;
-  throw new StorageError(EXIT_OTHER_MEMBERS, `${problem}. ${advice}`);
+  throw new StorageError(EXIT_WRONG_DIRECTORY, `${problem}. ${advice}`);
 }
 
 /** Quotes a path for a shell, if it needs that. */

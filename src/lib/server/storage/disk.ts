@@ -39,7 +39,7 @@ export const EXIT_IO = 74;
 /** Another process has locked the directory. */
 export const EXIT_IN_USE = 75;
 /** A configuration error: the directory has different members, is a backup, or is above a log. */
-export const EXIT_OTHER_MEMBERS = 78;
+export const EXIT_WRONG_DIRECTORY = 78;
 
 export class StorageError extends Error {
   readonly exitCode: number;

@@ -13,7 +13,7 @@ import {
   RAN_ALONE_ADVICE,
 } from '../core/member-list.ts';
 import { type Directory, MEMBERS_NAME } from './directory.ts';
-import { CorruptFileError, EXIT_OTHER_MEMBERS, StorageError, tryWrite } from './disk.ts';
+import { CorruptFileError, EXIT_WRONG_DIRECTORY, StorageError, tryWrite } from './disk.ts';
 
 export const LIST_NAME = 'members.json';
 export const DISK_NAME = 'disk.json';
@@ -100,7 +100,7 @@ export function assertNoMembership(directory: Directory): void {
   const message = `${unset}, but the log in DATA_DIR belongs to a cluster of ${stored}, see ${path}`;
   // Once a master has written a list, other nodes may have messages that this one lacks.
   const advice = members.length === 0 ? `. ${RAN_ALONE_ADVICE}` : '';
-  throw new StorageError(EXIT_OTHER_MEMBERS, message + advice);
+  throw new StorageError(EXIT_WRONG_DIRECTORY, message + advice);
 }
 
 /**

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { isMarkedBackup } from './backup-mark.ts';
 import { CHECKPOINT_NAME } from './checkpoint.ts';
 import { Directory, hasSegment, listPaths } from './directory.ts';
-import { EXIT_OTHER_MEMBERS, StorageError } from './disk.ts';
+import { EXIT_WRONG_DIRECTORY, StorageError } from './disk.ts';
 import { RESERVE_NAME } from './reserved-space.ts';
 
 /** The most directories that the error names. */
@@ -20,7 +20,7 @@ export function assertNoNestedLog(directory: Directory): void {
     ? 'To use that backup, write a new DATA_DIR from it with replicated-log restore'
     : "To serve a stored log, set DATA_DIR to this node's own directory";
   const toStartEmpty = 'To start empty, move every log out of DATA_DIR';
-  throw new StorageError(EXIT_OTHER_MEMBERS, `${problem}. ${toUse}. ${toStartEmpty}`);
+  throw new StorageError(EXIT_WRONG_DIRECTORY, `${problem}. ${toUse}. ${toStartEmpty}`);
 }
 
 /** Whether a node has run in this directory, and has not received a log yet. */
