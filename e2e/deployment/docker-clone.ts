@@ -17,6 +17,7 @@ export const PROJECT_FILES = [
   'src',
   'deploy',
   'tools/cluster',
+  'tools/require-node.cjs',
   'LICENSE',
   'package.json',
   'Makefile',

@@ -30,7 +30,7 @@ export class Checkout {
       fs.symlinkSync(join(process.cwd(), name), join(this.path, name));
     }
     // Copies, because tests overwrite files in these.
-    for (const name of ['src', 'deploy', 'tools/cluster'])
+    for (const name of ['src', 'deploy', 'tools/cluster', 'tools/require-node.cjs'])
       fs.cpSync(name, join(this.path, name), { recursive: true });
     fs.mkdirSync(join(this.path, 'bin'));
     fs.writeFileSync(join(this.path, 'bin/docker'), '#!/bin/sh\nexit 1\n', { mode: 0o755 });
