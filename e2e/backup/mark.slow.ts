@@ -13,7 +13,7 @@ import {
   restoreInProcess,
   startCopy,
 } from '../../harness/backup/support.ts';
-import { BASELINE, missingHistory } from '../../harness/releases/history.ts';
+import { BASELINE, missingHistory, releasedProgram } from '../../harness/releases/history.ts';
 import { CommandRun, runCommand } from '../../harness/support/command.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
 import { messages, mustAppend } from '../../harness/support/http/client.ts';
@@ -22,7 +22,6 @@ import { startCluster } from '../../harness/support/nodes/local.ts';
 import { freePort } from '../../harness/support/nodes/port.ts';
 import { processes } from '../../harness/support/nodes/processes.ts';
 import { programOf } from '../../harness/support/runtime.ts';
-import { Build } from '../stored-data/build.ts';
 
 const isMarked = (path: string) => fs.existsSync(join(path, 'is-backup'));
 
@@ -61,12 +60,14 @@ describe('the mark of a backup', { concurrency: 2 }, () => {
 
   it('lets the baseline continue, verify and restore it', { skip: missingHistory }, async (t) => {
     const { master, path } = await startBackedUp(t);
-    const baseline = await Build.of(t, BASELINE);
+    const cli = await releasedProgram(BASELINE, 'cli');
+    const runBaseline = (...args: string[]) =>
+      new CommandRun(t, [process.execPath, cli, ...args], {}).succeeded();
     const restored = newBackupPath(t);
     await mustAppend(master, { message: 'b' });
-    await baseline.startCommand('backup', path, '--nodes', master.url).succeeded();
-    await baseline.startCommand('verify', path).succeeded();
-    await baseline.startCommand('restore', path, restored).succeeded();
+    await runBaseline('backup', path, '--nodes', master.url);
+    await runBaseline('verify', path);
+    await runBaseline('restore', path, restored);
     assert(isMarked(path));
     assert.deepEqual(await messages(await startCopy(t, restored)), ['a', 'b']);
   });
