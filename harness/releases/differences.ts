@@ -43,6 +43,9 @@ function failuresOf(
 
 const NO_LOG_ID = "Property 'logId' is optional in type 'Page' but required in type 'Page'.";
 const NO_EXPORT = /error TS2694: Namespace .* has no exported member '\w+'\./;
+const NO_UNIT = /(?:master|secondary): RETAIN_MS must have a unit .*/;
+const NOT_OK = '405 instead of 200';
+const UNLISTED_STATUS = /data\/type must be equal to constant, data\/status must be .*/;
 
 export const DIFFERENCES: readonly Difference[] = [
   {
@@ -87,5 +90,30 @@ export const DIFFERENCES: readonly Difference[] = [
     failures: failuresOf('python', { SILENCE_S: 'missing', ELSEWHERE: 'missing' }),
     why: 'They were second names of `TAIL_IDLE_S` and `WRONG_NODE`.',
     changelog: '`SILENCE_S`',
+  },
+  {
+    failures: failuresOf('settings', {
+      'RETAIN_MS=1': NO_UNIT,
+      'RETAIN_MS=007': NO_UNIT,
+      'RETAIN_MS= 20 ': NO_UNIT,
+      'RETAIN_MS="20"': NO_UNIT,
+    }),
+    why: 'Such a value was usually meant as days, and deleted the whole log.',
+    changelog: '`RETAIN_MS` below 60000',
+  },
+  {
+    failures: failuresOf('openapi', {
+      'secondary: get /consumers/mailer/filter-preview': NOT_OK,
+      'secondary: get /consumers/mailer/filter-preview?tags=order%3A17%2Cpaid%2Crefund': NOT_OK,
+      'secondary: get /consumers/mailer/filter-preview?tags=x': NOT_OK,
+      'secondary: get /consumers/mailer/replay-preview?from=1': NOT_OK,
+      'secondary: get /consumers/mailer/reset-preview?from=1': NOT_OK,
+      'secondary: get /consumers/x/filter-preview': '405 instead of 404',
+      previewConsumerFilter: UNLISTED_STATUS,
+      previewConsumerReplay: UNLISTED_STATUS,
+      previewConsumerReset: UNLISTED_STATUS,
+    }),
+    why: "A secondary cannot know the end of the master's log, so it counted too few messages.",
+    changelog: '405 to the previews',
   },
 ];
