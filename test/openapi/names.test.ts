@@ -13,7 +13,7 @@ const OBJECTS = [...objects(DOCUMENT)].map(([, value]) => value);
 /** A string with a prefix of our own headers, or any name that is read from `headers`. */
 const HEADER =
   /(?<=')(?:replicated-log|log|node|master|member|disk|pull)-[a-z-]+(?=')|(?<=\bheaders(?:\[|\.get\()')[a-z-]+/gi;
-const STANDARD_HEADER = /^(?:accept|access-control|content|sec-fetch|transfer)-/;
+const STANDARD_HEADER = /^(?:accept|access-control|content|sec-fetch|transfer|user)-/;
 /** Strings with such a prefix that are neither headers nor problem types. */
 const OTHER_STRINGS = ['disk-full', 'master-url'];
 /** The names that a decoder destructures from parsed JSON, or reads from it singly. */
