@@ -3,7 +3,7 @@ import type { MasterHealth } from '../../client.ts';
 import { formatDuration } from './duration.ts';
 
 export function listSettingWarnings(health: MasterHealth): string[] {
-  const { nodeId, differentSettings = [], retentionSuspended } = health;
+  const { nodeId, secondaries, differentSettings = [], retentionSuspended } = health;
   // The default of the overflow follows the size limit, which is then the cause.
   const isFollowing = ({ node, name }: (typeof differentSettings)[number]) =>
     name === 'MAX_OVERFLOW_BYTES' &&
@@ -17,6 +17,12 @@ export function listSettingWarnings(health: MasterHealth): string[] {
         : `${name} is ${formatValue(name, value)} on ${node}, but ${formatValue(name, masterValue)} on the master ${nodeId}`;
     return `${difference}; give all nodes the same value`;
   });
+  // Such a node rejects the heartbeat that would compare the settings.
+  for (const { id, lastError } of secondaries) {
+    if (!lastError?.startsWith('HTTP 401 ')) continue;
+    const cause = `${id} rejects the master ${nodeId}, which lacks its CLUSTER_TOKEN`;
+    warnings.push(`${cause}; give all nodes the same value`);
+  }
   const suspension = `retention is suspended and the log grows, because no majority of the members has the retention of the master ${nodeId}`;
   return retentionSuspended ? [suspension, ...warnings] : warnings;
 }
