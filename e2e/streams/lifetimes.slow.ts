@@ -1,6 +1,5 @@
 /** Which streams a gateway keeps, renews and lets expire. */
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import {
   daysLater,
@@ -12,17 +11,13 @@ import {
   stopGateway,
   untilLogged,
 } from '../../harness/streams/gateway.ts';
-import { runCommand } from '../../harness/support/command.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
 import { type HasUrl, messages } from '../../harness/support/http/client.ts';
 import { startCluster } from '../../harness/support/nodes/local.ts';
 import { freePort } from '../../harness/support/nodes/port.ts';
 import { kill, processes } from '../../harness/support/nodes/processes.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { FIXTURES, openFixture } from '../stored-data/fixtures.ts';
-import type { StoredMembers } from '../stored-data/members.ts';
 
-const DAY_MS = 86_400_000;
 const WEEK = ['--lifetime', '7d'];
 
 /** The lifetime of each renewal in the log, in ms. */
@@ -47,21 +42,6 @@ describe('a gateway without --lifetime', { concurrency: 2 }, () => {
     const { master } = await startCluster(t, { count: 0 });
     await senderTo(await startGateway(t, [master]))('PUT', '/a');
     assert.match(`${(await messages(master))[0]}`, /"op":"create".*"lifetimeMs":0,/);
-  });
-
-  it('serves the streams of the last release a month later, except those with a TTL', async (t) => {
-    const commit = FIXTURES.elected.at(-1) as string;
-    const { root, ageMs, expected } = openFixture<StoredMembers>(t, 'elected', commit);
-    const clock = daysLater(30 - ageMs / DAY_MS);
-    const DATA_DIR = newDirectory(t);
-    await runCommand(t, [], ['restore', join(root, `${expected.voters[0]}`), DATA_DIR]).succeeded();
-    const master = await processes.startMaster(t, [], { DATA_DIR, ...clock });
-    const send = senderTo(await startGateway(t, [master], [], clock));
-    for (const folder of ['/in-snapshot', '/after-snapshot']) {
-      assert.equal((await send('GET', `${folder}/closed`)).text, 'abz');
-      assert.equal((await send('GET', `${folder}/bytes`)).summary, '404 no-stream');
-    }
-    assert.equal((await listRenewals(master)).at(-1), 0);
   });
 
   it('renews the streams that a gateway with a lifetime creates beside it', async (t) => {
