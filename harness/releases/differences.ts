@@ -44,6 +44,7 @@ function failuresOf(
 const NO_LOG_ID = "Property 'logId' is optional in type 'Page' but required in type 'Page'.";
 const NO_EXPORT = /error TS2694: Namespace .* has no exported member '\w+'\./;
 const NO_UNIT = /(?:master|secondary): RETAIN_MS must have a unit .*/;
+const NEW_CAUSE = /.*(?:Type|Property) '"retention-suspended"' .*/;
 const NOT_OK = '405 instead of 200';
 const UNLISTED_STATUS = /data\/type must be equal to constant, data\/status must be .*/;
 
@@ -115,5 +116,19 @@ export const DIFFERENCES: readonly Difference[] = [
     }),
     why: "A secondary cannot know the end of the master's log, so it counted too few messages.",
     changelog: '405 to the previews',
+  },
+  {
+    failures: failuresOf('types', {
+      'Health, consumed': NEW_CAUSE,
+      'Health, narrowed by role': NEW_CAUSE,
+      'MasterHealth.logFull, consumed': NEW_CAUSE,
+      'MasterHealth.logFull.cause, all cases': NEW_CAUSE,
+      'MasterHealth.logFull.cause, a table': NEW_CAUSE,
+      'ReplicatedLogClient.health, consumed': NEW_CAUSE,
+      'startLog, used': NEW_CAUSE,
+      'TestLog.client, consumed': NEW_CAUSE,
+    }),
+    why: 'Each earlier cause would send the operator to the wrong remedy.',
+    changelog: '`logFull.cause`',
   },
 ];
