@@ -71,7 +71,7 @@ export class MasterLog implements DiskLog {
   }
 
   async get(seq: number): Promise<string> {
-    return (await this.#client.get(seq)).message;
+    return (await this.#client.get(seq, { readConcern: 'local' })).message;
   }
 
   async read(count: number): Promise<void> {

@@ -180,9 +180,9 @@ export class Harness {
   async readLog(id: string): Promise<string[]> {
     const client = new ReplicatedLogClient({ nodes: [this.cluster.url(id)] });
     const minSeq = this.writer.acknowledged.at(-1)?.seq ?? 0;
-    await client.read({ minSeq, limit: 1, waitMs: DEADLINE_MS });
+    await client.read({ minSeq, limit: 1, readConcern: 'local', waitMs: DEADLINE_MS });
     const log: string[] = [];
-    for await (const { message } of client.readAll()) log.push(message);
+    for await (const { message } of client.readAll({ readConcern: 'local' })) log.push(message);
     return log;
   }
 

@@ -83,7 +83,7 @@ export async function followWithClient(run: Workload, names: readonly string[]):
   })();
   try {
     const onReset = (reset: LogReset) => apply(run, tail, '', 'reset', reset);
-    for await (const entry of client.tail({ from: 1, onReset }))
+    for await (const entry of client.tail({ from: 1, readConcern: 'local', onReset }))
       apply(run, tail, entry.id, 'message', entry);
   } catch (error) {
     const detail = `${tail.reader} ended: ${error}`;
