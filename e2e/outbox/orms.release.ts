@@ -15,7 +15,7 @@ import { skipWithoutPostgres as skip, startPostgres } from '../../harness/suppor
 import { ReplicatedLogClient } from '../../src/client.ts';
 import { Outbox, ReadModel } from '../../src/postgres.ts';
 
-/** The modules of orm-app/ that run under Node. */
+/** The modules of orm-app/ that run both kinds of cases under Node. */
 const LIBRARIES = [
   'pg',
   'typeorm',
@@ -27,7 +27,6 @@ const LIBRARIES = [
   'drizzle-1/pg',
   'drizzle-1/postgres-js',
   'kysely',
-  'postgres-js-3',
   'postgres-js-4',
 ];
 const CASES = {
@@ -67,6 +66,11 @@ it('replicated-log/postgres', { skip }, async (suite) => {
       runCases(await PLATFORMS.bun(), 'bun-sql', file),
     );
   }
+
+  // `follow` rejects this version.
+  await suite.test('the outbox passes the cases with postgres-js-3', () =>
+    runCases(node, 'postgres-js-3', CASES['the outbox']),
+  );
 
   await suite.test('a read model passes the cases with PGlite', () =>
     runCases(node, 'pglite', CASES['a read model']),

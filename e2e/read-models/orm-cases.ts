@@ -24,8 +24,6 @@ const RESUMPTIONS = [
 const { LIBRARY = '', LOG_URL = '' } = process.env;
 const { open }: { open: Open } = await import(LIBRARY);
 const isPglite = basename(LIBRARY) === 'pglite.js';
-/** It continues a transaction on a new connection, or else throws an uncaught TypeError. So read models need version 4. */
-const isPostgresJs3 = basename(LIBRARY) === 'postgres-js-3.js';
 const url = isPglite ? 'memory://' : (await startPostgres({ after })).url;
 const log = new ReplicatedLogClient({ nodes: [LOG_URL] });
 
@@ -135,12 +133,7 @@ if (isPglite) {
     assert.match(`${errors[0]}`, /timed out/);
     assert.deepEqual(await listApplied(), seqs);
   });
-} else if (isPostgresJs3)
-  it('postgres.js 3 applies an event twice if a handler resumes after its session has timed out', async (t) => {
-    const { applied, seqs } = await resumeLate(t, 'after', true);
-    assert.deepEqual(applied, [seqs[0], seqs[1], seqs[0], seqs[2]]);
-  });
-else
+} else
   for (const { moment, reconnects } of RESUMPTIONS)
     it(`a handler whose session has timed out applies nothing if it resumes ${moment} the retry, ${reconnects ? 'with' : 'without'} a new connection`, async (t) => {
       const { applied, seqs } = await resumeLate(t, moment, reconnects);

@@ -30,10 +30,10 @@ describe('follow, after a lost ROLLBACK,', { skip: skipWithoutPostgres, concurre
     handler.mock.mockImplementationOnce(async (take) => {
       const tx = await rig.pool.connect();
       await tx.query('BEGIN');
-      for (const { event } of await take(tx)) {
-        await rig.insert(tx, [event.n]);
-        break;
-      }
+      const applyFirst = async () => {
+        for (const { event } of await take(tx)) await rig.insert(tx, [event.n]).then(fail);
+      };
+      await applyFirst().catch(() => {});
       tx.release();
       await react(rig, take);
     });

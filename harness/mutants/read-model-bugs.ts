@@ -13,10 +13,10 @@ export const READ_MODEL_BUGS: FeatureBugs = {
       replacement: 'true',
       guarantee: '`tx` cannot end the transaction',
     },
-    'read models: a handler may give up': {
-      text: 'if (this.#hasGivenUp)',
-      replacement: 'if (false)',
-      guarantee: 'A handler that gives up after a rejected statement fails its event',
+    'read models: a handler may catch a rejected statement': {
+      text: 'else this.#fatalError ??= error;',
+      replacement: '',
+      guarantee: 'A rejected statement fails its event',
     },
     'read models: savepoints outlive their event': {
       text: 'hasSavepoint(text)',
@@ -76,6 +76,11 @@ export const READ_MODEL_BUGS: FeatureBugs = {
     },
   },
   'src/lib/sdk/postgres/read-model/applier.ts': {
+    'read models: a handler may leave its loop': {
+      text: '{ return: rejectExit }',
+      replacement: '{}',
+      guarantee: '`follow` rolls back if the handler leaves its loop',
+    },
     'read models: a handler that returns has committed': {
       text: 'if (seq !== from.seq) return attempt',
       replacement: 'return attempt',

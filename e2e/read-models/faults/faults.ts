@@ -38,7 +38,7 @@ export interface Fault {
   inject(scene: Scene): Promise<unknown>;
 }
 
-const fail = () => Promise.reject(new Error('injected'));
+export const fail = () => Promise.reject(new Error('injected'));
 const selectOne = async (db: Driver) => db.query('SELECT 1 AS one', []);
 
 async function applyBehindLock(scene: Scene, until: Promise<unknown>) {

@@ -19,13 +19,14 @@ import { ReplicatedLogClient } from '../../../src/client.ts';
 import { EventLog, event } from '../../../src/events.ts';
 import { extractRows } from '../../../src/lib/sdk/postgres/database.ts';
 import type * as Postgres from '../../../src/postgres.ts';
-import { FAULTS, type Fault, QUERY_TIMEOUT_MS } from './faults.ts';
+import { FAULTS, type Fault, fail, QUERY_TIMEOUT_MS } from './faults.ts';
 
 export interface Outcome {
   /** The numbers of the events, in the order of their rows. */
   readonly applied: number[];
   readonly errors: string[];
-  readonly warnings: string[];
+  /** The error with which `follow` has rejected the pool. */
+  readonly rejection?: string;
 }
 
 const TABLES = [
@@ -40,8 +41,6 @@ const { wrap }: { wrap: Wrap } = await import(path);
 const { open }: { open: Open } = await import(call === 'project' ? join(app, 'pg.js') : path);
 const { ReadModel }: typeof Postgres = createRequire(path)('replicated-log/postgres');
 const log = new ReplicatedLogClient({ nodes: [logUrl] });
-const warnings: string[] = [];
-process.on('warning', ({ message }) => warnings.push(message));
 
 async function runCell(fault: Fault, library: Library, admin: Postgres.Driver): Promise<Outcome> {
   const name = randomUUID();
@@ -50,6 +49,13 @@ async function runCell(fault: Fault, library: Library, admin: Postgres.Driver): 
   const observer = new ReadModel(admin, log, settings);
   for (const text of [...TABLES, observer.sql]) await admin.query(text, []);
   await events.append([1, 2, 3].map((n) => ({ type: 'counted' as const, n })));
+
+  const model = new ReadModel(library.pool, log, settings);
+  try {
+    if (call === 'follow') await model.follow(events, { signal: AbortSignal.abort() }, fail);
+  } catch (error) {
+    return { applied: [], errors: [], rejection: `${error}` };
+  }
 
   const caughtUp = observer.caughtUp({ signal: AbortSignal.timeout(DEADLINE_MS) });
   const steps = new EventEmitter();
@@ -85,7 +91,6 @@ async function runCell(fault: Fault, library: Library, admin: Postgres.Driver): 
     steps.emit('reported');
   };
   const options = { signal: stop.signal, onError };
-  const model = new ReadModel(library.pool, log, settings);
   const project = () => {
     (library.pool as pg.Pool).on('release', () => setImmediate(() => steps.emit('ended')));
     return model.project(events, options, ({ event }, tx) => handle(event.n, ...wrap(tx)));
@@ -110,7 +115,7 @@ async function runCell(fault: Fault, library: Library, admin: Postgres.Driver): 
   await running;
   const rows = extractRows(await admin.query('SELECT seq FROM applied ORDER BY id', []));
   const applied = rows.map((row) => Number(Object(row).seq));
-  return { applied, errors, warnings: warnings.filter((text) => text.includes(name)) };
+  return { applied, errors };
 }
 
 /** Each cell has its own database, because Prisma's tables have fixed names. */
@@ -131,8 +136,6 @@ async function runOnServer(fault: Fault): Promise<Outcome> {
 }
 
 function applies(fault: Fault): boolean {
-  // It is not supported, and may never settle a late statement.
-  if (module === 'postgres-js-3') return fault === FAULTS['a killed session'];
   if (module === 'pglite') return !fault.needsSessions;
   return !(fault.hasQueryTimeout && /postgres-js|bun-sql/.test(module));
 }

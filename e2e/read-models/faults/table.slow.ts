@@ -14,7 +14,7 @@ import { processes } from '../../../harness/support/nodes/processes.ts';
 import { skipWithoutPostgres as skip, startPostgres } from '../../../harness/support/postgres.ts';
 import { USER_ENV } from '../../../harness/support/user-env.ts';
 import { EXAMPLES, PAGE } from './examples.ts';
-import { FAULTS, type FaultName } from './faults.ts';
+import { FAULTS, type Fault, type FaultName } from './faults.ts';
 import type { Outcome } from './row.ts';
 
 /** The modules of orm-app/, with their names in the reference. */
@@ -45,7 +45,6 @@ const VIOLATED: Partial<Record<FaultName, string>> = {
   'a long lock, a short query_timeout and a busy pool': 'Keep a `query_timeout`',
   'a caught query_timeout': 'Catch no `query_timeout`',
   'a long lock': 'Pass the `timeout`',
-  'a killed session': 'Use postgres.js 4',
 };
 /** The conditions that a module meets by itself, or whose faults it does not run. */
 const EXEMPT: Record<string, string> = {
@@ -69,8 +68,14 @@ function listConditions(library: string): Set<string> {
 
 function listFailures(row: Row): FaultName[] {
   return (Object.keys(row) as FaultName[]).filter(
-    (fault) => row[fault]?.applied.join() !== '1,2,3',
+    (fault) => row[fault]?.rejection === undefined && row[fault]?.applied.join() !== '1,2,3',
   );
+}
+
+function expectRejection(module: string, { hasQueryTimeout }: Fault): RegExp {
+  if (module === 'postgres-js-3') return /^TypeError.*use version 4/;
+  const isVisible = hasQueryTimeout && SHOWS_QUERY_TIMEOUT.includes(module);
+  return isVisible ? /^TypeError.*raise query_timeout/ : /^$/;
 }
 
 it('a read model beside real libraries', { skip, concurrency: 2 }, async (t) => {
@@ -109,11 +114,8 @@ it('a read model beside real libraries', { skip, concurrency: 2 }, async (t) => 
       const listed = listConditions(library);
       listed.delete(EXEMPT[module] ?? '');
       assert.deepEqual(needed, listed, JSON.stringify(row, null, 1));
-      const warnings = Object.values(row)
-        .flatMap((outcome) => outcome.warnings)
-        .join();
-      assert.equal(/use version 4/.test(warnings), module === 'postgres-js-3');
-      assert.equal(/raise query_timeout/.test(warnings), SHOWS_QUERY_TIMEOUT.includes(module));
+      for (const [fault, { rejection = '' }] of Object.entries(row))
+        assert.match(rejection, expectRejection(module, FAULTS[fault as FaultName]), fault);
     }),
   );
   await Promise.all([...projecting, ...following]);

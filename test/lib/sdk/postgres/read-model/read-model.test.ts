@@ -50,20 +50,26 @@ for (const [name, call, message] of [
 ] as const)
   test(`rejects ${name}`, () => assert.rejects(async () => call(), message));
 
-for (const [call, config, handlerTimeoutMs, warnings] of [
-  ['follow', { query_timeout: 5000 }, undefined, 1],
-  ['follow', { connectionString: 'postgres://a/b?query_timeout=5000' }, undefined, 1],
-  ['follow', { query_timeout: 5000 }, 4000, 0],
-  ['follow', { query_timeout: 0 }, undefined, 0],
-  ['project', { query_timeout: 5000 }, undefined, 0],
-] as const)
-  test(`${call} emits ${warnings} warnings for ${JSON.stringify({ ...config, handlerTimeoutMs })}`, async (t) => {
-    const emitWarning = t.mock.method(process, 'emitWarning', () => {});
-    const model = new ReadModel(new pg.Pool(config), log, valid);
-    const run: ReadModel['follow'] = model[call].bind(model) as never;
-    await run(events, { signal: AbortSignal.abort(), handlerTimeoutMs }, async () => {});
-    assert.equal(emitWarning.mock.callCount(), warnings);
-  });
+const signal = AbortSignal.abort();
+const followOn = (db: Driver, options = {}) =>
+  new ReadModel(db, log, valid).follow(events, { signal, ...options }, async () => {});
+
+for (const config of [
+  { query_timeout: 5000 },
+  { connectionString: 'postgres://a/b?query_timeout=5000' },
+])
+  test(`follow rejects a pool with ${JSON.stringify(config)}`, () =>
+    assert.rejects(followOn(new pg.Pool(config)), /^TypeError.*5000 ms.*raise query_timeout/));
+
+for (const [query_timeout, handlerTimeoutMs] of [
+  [5000, 5000],
+  [0, undefined],
+])
+  test(`follow accepts a query_timeout of ${query_timeout} with a handlerTimeoutMs of ${handlerTimeoutMs}`, () =>
+    assert.doesNotReject(followOn(new pg.Pool({ query_timeout }), { handlerTimeoutMs })));
+
+test('project accepts a query_timeout below handlerTimeoutMs', () =>
+  assert.doesNotReject(project(new pg.Pool({ query_timeout: 5000 }), { signal })));
 
 test('decode returns a copy of the entry with its event', async () => {
   const entry = Object.freeze({ seq: 1, message: '{"type":"counted","n":2}' });
