@@ -21,7 +21,7 @@ for (let number = 1; number <= count; number += 1) {
 }
 
 const seen: string[] = [];
-for await (const { message } of client.readAll({ afterMyWrites: true })) {
+for await (const { message } of client.readAll()) {
   if (message.startsWith(`${run}: `)) seen.push(message.slice(run.length + 2));
 }
 const isExactlyOnce =

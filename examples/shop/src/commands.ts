@@ -25,14 +25,14 @@ export class Rejection extends Error {
   }
 }
 
-/** Linearizable, so that a rejection is never based on a node that lags. */
-const CONSISTENT = { readConcern: 'linearizable', w: 'majority' } as const;
+/** As for entities: the shop keeps taking commands while one node is down. */
+const w = 'majority';
 
 export async function register(context: Context, customer: string, email: string) {
   const { events, vault, requestId, signal } = context;
   const emailHash = vault.hashEmail(email);
   const tags = [[customerTag(customer)], [emailTag(emailHash)]];
-  await events.decide({ tags, ...CONSISTENT, signal }, (history) => {
+  await events.decide({ tags, w, signal }, (history) => {
     const own = history.findLast((e) => 'customer' in e && e.customer === customer);
     if (own?.type === 'customer-registered' && own.emailHash === emailHash) return null;
     if (own) throw new Rejection(409, 'the customer id is taken');
@@ -46,7 +46,7 @@ export async function register(context: Context, customer: string, email: string
 
 /** Frees the address. The worker `eraser` then deletes the key, even if this process crashes. */
 export async function erase({ events, requestId, signal }: Context, customer: string) {
-  await events.decide({ tags: [customerTag(customer)], ...CONSISTENT, signal }, (history) => {
+  await events.decide({ tags: [customerTag(customer)], w, signal }, (history) => {
     const last = history.at(-1);
     if (!last) throw new Rejection(404, 'no such customer');
     if (last.type !== 'customer-registered') return null;
@@ -56,8 +56,7 @@ export async function erase({ events, requestId, signal }: Context, customer: st
 
 /** Returns null for an unknown or erased customer. */
 export async function findEmail({ events, vault, signal }: Context, customer: string) {
-  const tags = [customerTag(customer)];
-  const newest = events.readAll({ tags, last: 1, readConcern: 'linearizable', signal });
+  const newest = events.readAll({ tags: [customerTag(customer)], last: 1, signal });
   for await (const { event } of newest) {
     if (event.type === 'customer-registered') return vault.decrypt(customer, event.encryptedEmail);
   }
@@ -71,7 +70,7 @@ export async function placeOrder(
   { customer, item, cents }: { customer: string; item: string; cents: number },
 ) {
   const tags = [[orderTag(order)], [customerTag(customer)]];
-  await events.decide({ tags, ...CONSISTENT, signal }, (history) => {
+  await events.decide({ tags, w, signal }, (history) => {
     const placed = history.find((e) => e.type === 'order-placed');
     if (placed?.customer === customer && placed.item === item && placed.cents === cents)
       return null;

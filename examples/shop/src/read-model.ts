@@ -51,8 +51,7 @@ export class ReadModel {
   /** Follows the log until `signal` aborts. */
   async follow(events: Events, signal: AbortSignal): Promise<void> {
     const start = this.#position ? { after: this.#position } : { from: 1 };
-    // At `majority`, no failover takes back an event that has been applied.
-    const options = { ...start, types, readConcern: 'majority', onInvalid, signal } as const;
+    const options = { ...start, types, onInvalid, signal };
     try {
       for await (const { entries, position } of events.tailBatches(options)) {
         for (const { event } of entries) this.#apply(event);
