@@ -121,7 +121,7 @@ export function hedge<Value>(
       attempt.phase = 'failed';
       attempt.error = error;
       const pending = attempts.find(({ phase }) => phase !== 'failed');
-      if (pending !== undefined && !isRetryable(error) && isConclusive(error)) {
+      if (!isRetryable(error) && isConclusive(error)) {
         reportResponse(attempt);
         return fail(error);
       }
