@@ -31,8 +31,8 @@ export function formatError(error: unknown, { hasFrame }: { hasFrame: boolean })
 }
 
 /** A property of a thrown value; undefined if it cannot be read. */
-export function readProperty(error: unknown, name: string): unknown {
-  return attempt(() => (error as Record<string, unknown> | null | undefined)?.[name]);
+export function readProperty(error: unknown, name: PropertyKey): unknown {
+  return attempt(() => (error as Record<PropertyKey, unknown> | null | undefined)?.[name]);
 }
 
 /** Getters, proxies and `toString` may throw. */
