@@ -1,4 +1,4 @@
-"""Distinguishes the client's stack frames from the program's, for warnings and nacks."""
+"""Distinguishes the client's stack frames from the program's, for nacks."""
 
 from __future__ import annotations
 

@@ -15,11 +15,14 @@ def _guard_assignments(exports: dict[str, Any]) -> None:
     names = frozenset(exports)
 
     class Module(ModuleType):
-        def __setattr__(self, name: str, value: object) -> None:
+        def __setattr__(self, name: str, value: Any) -> None:
             # Imports and reloads set only names with an underscore. A mock may replace any existing name.
             if name not in names and not name.startswith("_"):
                 text = f"module {self.__name__!r} has no setting {name!r}"
                 raise AttributeError(f"{text}; its settings are WAIT_S, TAIL_IDLE_S and WRONG_NODE")
+            if name == "WAIT_S" and not value >= 0.001:  # The nodes count a wait in ms.
+                text = f"WAIT_S must be at least 0.001; got {value!r}"
+                raise ValueError(f"{text}. For an append that waits for fewer nodes, pass a lower w")
             super().__setattr__(name, value)
             for namespace in _namespaces:
                 if name in namespace and not name.startswith("__"):
