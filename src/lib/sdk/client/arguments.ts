@@ -1,4 +1,4 @@
-/** Checks of arguments that the entry points share. `option-names.ts` has the more lenient rules of the client. */
+/** Checks of arguments that the entry points share. */
 
 /** The body of a generator would never run. */
 export function requireFunction(value: unknown, name: string): void {
@@ -23,12 +23,47 @@ export function formatValue(value: unknown): string {
   return typeof value === 'string' ? `'${value}'` : String(value);
 }
 
-/** @throws TypeError if `options` is not an ordinary object, or has an unknown option */
-export function requireOptions(call: string, options: object, known: readonly string[]): void {
-  // A signal or a Date in place of the options has no own keys.
-  if (Object.prototype.toString.call(options) !== '[object Object]')
+/**
+ * Returns the options in a form that can be spread: inherited options and getters count as own ones. An option that
+ * is undefined counts as omitted.
+ * @throws TypeError if `options` is not an ordinary object, or has an unknown option
+ */
+export function requireOptions<Options extends object>(
+  call: string,
+  options: Options,
+  known: readonly string[],
+): Options {
+  const kind = Object.prototype.toString.call(options);
+  if (kind !== '[object Object]' && kind !== '[object Module]')
     throw new TypeError(`the options of ${call}() must be an object with ${known.join(', ')}`);
-  rejectUnknownOptions(call, options, known);
+  const own = copyInherited(options);
+  for (const name of Object.keys(own))
+    if (!known.includes(name) && Reflect.get(own, name) !== undefined)
+      throw new TypeError(`${call}() has no option '${name}'; its options are ${known.join(', ')}`);
+  return own;
+}
+
+/** Returns `options` itself if it inherits nothing. */
+function copyInherited<Options extends object>(options: Options): Options {
+  let own = options;
+  let parent = Object.getPrototypeOf(options);
+  // The chain ends at the `Object.prototype` of any realm, as under Jest.
+  while (parent !== null && !Object.hasOwn(parent, 'isPrototypeOf')) {
+    for (const name of Object.getOwnPropertyNames(parent))
+      if (name !== 'constructor') own = { ...own, [name]: Reflect.get(options, name) };
+    parent = Object.getPrototypeOf(parent);
+  }
+  return own;
+}
+
+/**
+ * @param extra the argument after the last parameter of the call. The index that `forEach` passes is harmless
+ * @throws TypeError if it is an object
+ */
+export function rejectTrailingOptions(call: string, extra: unknown): void {
+  if (typeof extra !== 'object' || extra === null) return;
+  const names = Object.keys(extra).join(', ');
+  throw new TypeError(`${call}() takes no options after its last argument; got { ${names} }`);
 }
 
 /**

@@ -1,6 +1,6 @@
 /** The options that `EventLog` adds to those of the client, and their translation into tags. */
 
-import { listOptionNames, type Method } from '../client/option-names.ts';
+import { listOptionNames, requireCallOptions } from '../client/option-names.ts';
 import type { Entry } from '../client/responses.ts';
 import type { TagFilter, Tags } from '../client/tags.ts';
 import type { Codec, Encoded, EncodedEvent } from './codec.ts';
@@ -23,39 +23,31 @@ export interface EventReadOptions<Type> extends EventFilter<Type> {
   readonly onInvalid?: ((error: InvalidEventError, entry: Entry) => unknown) | undefined;
 }
 
-/** Returns options that can be spread. That would drop getters and inherited options, which the client accepts. */
-export function toOwnOptions<Options extends object>(method: Method, options: Options): Options {
-  if (
-    typeof options !== 'object' ||
-    options === null ||
-    Object.getPrototypeOf(options) === Object.prototype
-  )
-    return options;
-  const names = [...listOptionNames(method), 'types', 'onInvalid'].filter(
-    (name) => name in options,
-  );
-  return {
-    ...options,
-    ...Object.fromEntries(names.map((name) => [name, Reflect.get(options, name)])),
-  };
-}
+const OPTIONS = {
+  append: listOptionNames('append'),
+  decide: [...listOptionNames('decide'), 'types'].sort(),
+  work: [...listOptionNames('consume'), 'types', 'onFinalFailure'].sort(),
+  readAll: [...listOptionNames('readAll'), 'types', 'onInvalid'].sort(),
+  tail: [...listOptionNames('tail'), 'types', 'onInvalid'].sort(),
+  tailBatches: [...listOptionNames('tailBatches'), 'types', 'onInvalid'].sort(),
+};
+
+/** A method of `EventLog` that passes options to the client. */
+export type EventMethod = keyof typeof OPTIONS;
 
 /**
- * The options that a worker loses when they are spread. It cannot use `toOwnOptions`: stored consumers were
- * created without those settings, so their workers would get 409.
+ * Returns options that can be spread.
+ * @throws TypeError for an unknown option
  */
-export function listInheritedOptions(options: object): string[] {
-  const copy = { ...options };
-  return [...listOptionNames('consume'), 'onFinalFailure'].filter(
-    (name) => !(name in copy) && Reflect.get(options, name) !== undefined,
-  );
+export function requireEventOptions<Options extends object>(
+  method: EventMethod,
+  options: Options,
+): Options {
+  return requireCallOptions(method, options, OPTIONS[method]);
 }
 
 /** Returns a copy of `types`, and the options for the client, whose filter includes the types. */
 export function resolveFilter<Options extends EventFilter<string>>(codec: Codec, given: Options) {
-  // The client would only warn, and select all types.
-  if ('type' in given && given.types === undefined)
-    throw new TypeError("there is no option 'type'; did you mean 'types'?");
   const { types: listed, ...options } = given;
   if (listed === undefined) return { types: undefined, options };
   if (!Array.isArray(listed) || listed.length === 0)

@@ -3,7 +3,7 @@
  * it. The append is conditional on that read, so copies need no leader, and tick times only increase.
  */
 
-import { rejectUnknownOptions, requireFunction, requireSignal } from '../client/arguments.ts';
+import { requireFunction, requireOptions, requireSignal } from '../client/arguments.ts';
 import { warnOnRejection } from '../client/callbacks.ts';
 import { CancelScope } from '../client/cancel-scope.ts';
 import {
@@ -106,8 +106,8 @@ class Schedule {
   #hasWarned = false;
 
   constructor(parts: Parts, name: string, options: ScheduleOptions, build: Build) {
+    requireOptions('schedule', options, OPTIONS);
     const { everyMs, next, since, missed = 'latest', signal, onWarning } = options;
-    rejectUnknownOptions('schedule', options, OPTIONS);
     this.#ticks = new TickLog(parts.log, name, signal);
     this.#next = buildNextTick(everyMs, next);
     this.#timing = { everyMs, next };
