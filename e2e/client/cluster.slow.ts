@@ -39,7 +39,7 @@ describe('a client of real nodes', () => {
     assert.deepEqual([batch.seq, batch.count, client.lastWritten], [2, 2, 3]);
     const again = await client.append(['b', 'c "quoted" ß 😀'], { key: 'say "b\\c"' });
     assert.deepEqual([again.seq, again.count, again.isDuplicate], [2, 2, true]);
-    const { messages, length, epoch } = await client.read({ afterMyWrites: true });
+    const { messages, length, epoch } = await client.read();
     assert.deepEqual([messages, length, epoch], [['a', 'b', 'c "quoted" ß 😀'], 3, 1]);
     assert.deepEqual((await client.read({ from: 2, limit: 1 })).messages, ['b']);
     assert.equal((await client.get(2)).message, 'b');
@@ -95,14 +95,16 @@ describe('a client of real nodes', () => {
     await setFaults(s1, delayed);
     const client = clientOf([s1, master]);
     await client.append('mine', { w: 1 });
-    assert.deepEqual((await client.read()).messages, []);
-    const reading = client.read({ afterMyWrites: true });
+    // Without the secondary, nothing is committed.
+    const local = { readConcern: 'local' } as const;
+    assert.deepEqual((await client.read(local)).messages, []);
+    const reading = client.read({ ...local, afterMyWrites: true });
     await setFaults(s1, { delayMs: 0 });
     assert.deepEqual((await reading).messages, ['mine']);
     await setFaults(s1, delayed);
     await client.append('also mine', { w: 1 });
     // With `waitMs: 0` the secondary rejects at once, so the read fails over to the master.
-    const now = await client.read({ afterMyWrites: true, waitMs: 0 });
+    const now = await client.read({ ...local, afterMyWrites: true, waitMs: 0 });
     assert.deepEqual(now.messages, ['mine', 'also mine']);
   });
 
@@ -127,7 +129,7 @@ describe('a client of real nodes', () => {
       assert.deepEqual([receipt.epoch, receipt.isDuplicate], [1, true]);
     const last = await client.append('after');
     assert.deepEqual([last.seq, last.epoch], [12, 2]);
-    const { messages } = await client.read({ afterMyWrites: true });
+    const { messages } = await client.read();
     assert.deepEqual([...messages].sort(), ['after', 'before', ...texts].sort());
   });
 
@@ -167,6 +169,7 @@ describe('a client of real nodes', () => {
     await tail.until(4);
     assert.deepEqual([tail.seqs, tail.error], [range(1, 4), undefined]);
     assert.equal((await reader.health(s1.url)).length, 2);
-    assert.equal((await reader.read()).length, 4, 'reads also move to the node that is ahead');
+    const page = await reader.read({ readConcern: 'local' });
+    assert.equal(page.length, 4, 'reads also move to the node that is ahead');
   });
 });

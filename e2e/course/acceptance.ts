@@ -124,10 +124,12 @@ async function selfCheck(cluster: Cluster): Promise<void> {
   step('S2 started, and (Msg3, w=3) ok');
 
   const all = ['Msg1', 'Msg2', 'Msg3', 'Msg4'];
-  assert.deepEqual((await s2.read({ minSeq: all.length, waitMs: 20_000 })).messages, all);
+  // The assignment asks what each node has itself.
+  const local = { readConcern: 'local' } as const;
+  assert.deepEqual((await s2.read({ ...local, minSeq: all.length, waitMs: 20_000 })).messages, all);
   step(`S2 shows [${all.join(', ')}]`);
-  assert.deepEqual((await s1.read()).messages, all);
-  assert.deepEqual((await master.read()).messages, all);
+  assert.deepEqual((await s1.read(local)).messages, all);
+  assert.deepEqual((await master.read(local)).messages, all);
   step('so do S1 and M');
 }
 

@@ -201,7 +201,7 @@ describe('docs/operate/remove-a-secret.md', () => {
         const later = new Map([...written].filter(([seq]) => seq > resultSeq));
         for (const { url } of cluster.nodes) {
           const stored = new Map<number, string>();
-          for await (const { seq, message } of connect(t, [url]).readAll())
+          for await (const { seq, message } of connect(t, [url]).readAll({ readConcern: 'local' }))
             stored.set(seq, message);
           assert.deepEqual(stored, later);
         }

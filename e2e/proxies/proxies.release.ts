@@ -34,7 +34,7 @@ async function workThrough(t: TestContext, proxy: { url: string }, fault: () => 
   const stop = new AbortController();
   const options = { tags: ['job'], ackTimeoutMs: 1000, onExpired() {}, signal: stop.signal };
   const worker = log.consume('jobs', options, ({ message }) => ({ message, tags: ['done'] }));
-  const tail = new RecordedTail(t, log, { tags: ['done'], readConcern: 'majority' });
+  const tail = new RecordedTail(t, log, { tags: ['done'] });
   const jobs = range(100, 160).map(String);
   let faulting: Promise<unknown> | undefined;
   try {
@@ -70,7 +70,7 @@ for (const setup of SUPPLIED) {
       await waitForChecks(proxy, 2);
       await workThrough(t, proxy, async () => {
         await master.kill();
-        const reading = clientOf([proxy]).read({ limit: 1 });
+        const reading = clientOf([proxy]).read({ limit: 1, readConcern: 'local' });
         assert.deepEqual((await reading.finally(() => master.start())).messages, ['100']);
       });
     });

@@ -195,14 +195,19 @@ describe('the JavaScript client', () => {
     // Without a master, s1 cannot find s2, so the damage stays.
     const [s1, s2] = await Promise.all([cluster.start('s1'), cluster.start('s2')]);
     const client = () => new ReplicatedLogClient({ nodes: [s1.url, s2.url] });
+    const local = { readConcern: 'local' } as const;
     const read: string[] = [];
-    for await (const { message } of client().readAll()) read.push(message);
+    for await (const { message } of client().readAll(local)) read.push(message);
     assertSame(read, texts, 'readAll');
     await damagedRange(s1);
-    assert.equal((await client().get(SEQ)).message, texts[SEQ - 1]);
-    assertSame((await client().read({ from: SEQ })).messages, texts.slice(SEQ - 1), 'read');
+    assert.equal((await client().get(SEQ, local)).message, texts[SEQ - 1]);
+    assertSame(
+      (await client().read({ ...local, from: SEQ })).messages,
+      texts.slice(SEQ - 1),
+      'read',
+    );
     const tailed: string[] = [];
-    for await (const { message } of client().tail({ from: 1 })) {
+    for await (const { message } of client().tail({ ...local, from: 1 })) {
       if (tailed.push(message) === COUNT) break;
     }
     assertSame(tailed, texts, 'the tail');

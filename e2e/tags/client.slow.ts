@@ -196,7 +196,7 @@ describe('an append with tags', () => {
     const calls = [{}, { tags: ['a'] }, {}, { unless: { tags: ['a'] } }, {}];
     const outcomes = await outcomesOf(calls.map((options) => client.append('m', options)));
     assert.deepEqual(outcomes, [6, 7, 8, 'conflict', 9]);
-    const entries = await collected(client.readAll({ from: 6, afterMyWrites: true }));
+    const entries = await collected(client.readAll({ from: 6 }));
     assert.deepEqual(
       entries.map(({ tags }) => tags),
       [undefined, ['a'], undefined, undefined],
@@ -240,7 +240,7 @@ describe('a read with a filter', () => {
       [{ tags: [['order:17', 'paid'], ['a+b&c=ü']] }, [3, 5]],
       [{ tags: ['paid'], limit: 1 }, [3]],
       [{ tags: ['order:17'], last: 1 }, [3]],
-      [{ tags: ['order:17'], from: 2, readConcern: 'linearizable' }, [3]],
+      [{ tags: ['order:17'], from: 2, readConcern: 'local', afterMyWrites: true }, [3]],
       [{ tags: ['paid'], since: new Date(1) }, [3, 4]],
       [{ tags: ['unused'] }, []],
     ] as const;
@@ -266,7 +266,7 @@ describe('a read with a filter', () => {
     });
     const { client, seen } = await fakeNode(t, inTurn(...handlersFor(open)));
     const seqs: number[] = [];
-    for await (const { seq } of client.readAll({ tags: ['a'], ...options })) {
+    for await (const { seq } of client.readAll({ tags: ['a'], readConcern: 'local', ...options })) {
       seqs.push(seq);
       response?.destroy();
     }

@@ -67,7 +67,7 @@ async function prepareCells(
     await waitForAll([cell], 'a writer to prepare', () => cell.isReady || cell.hasEnded);
     assert(cell.isReady, cell.describe());
   });
-  const log = await connect([nodes[0]]).read();
+  const log = await connect([nodes[0]]).read({ readConcern: 'local' });
   assert.deepEqual(describeAll(cells.filter((cell) => cell.isIn(log.messages))), []);
   // It rejects when the test ends. After any other error, the wait for the writes fails.
   watchMaster(nodes[0], cells, t.signal).catch(() => {});
@@ -77,7 +77,7 @@ async function prepareCells(
 /** Notifies each cell when the master has stored its write, committed or not. */
 async function watchMaster(master: HasUrl, cells: readonly CellRun[], signal: AbortSignal) {
   const messages: string[] = [];
-  for await (const { message } of connect([master]).tail({ signal })) {
+  for await (const { message } of connect([master]).tail({ readConcern: 'local', signal })) {
     messages.push(message);
     const cell = cells.find(({ text }) => message.includes(text));
     if (cell?.isStored === false && cell.isIn(messages)) cell.noteStored();
