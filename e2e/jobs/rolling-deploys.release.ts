@@ -113,7 +113,7 @@ it('deploys a new job type, rolls back and deploys again, while masters are kill
   await waitForResults(jobs.length);
   await Promise.all(apps.map(stop));
 
-  const all = await listEvents(events.readAll({ readConcern: 'linearizable' }));
+  const all = await listEvents(events.readAll());
   const results = all.filter((event) => event.type === 'hook-delivered');
   const lines = runs.flatMap(({ output }) => output.split('\n').slice(0, -1));
   const starts: { tenant: string; startedMs: number }[] = lines.map((line) => JSON.parse(line));

@@ -11,7 +11,7 @@ import { waitFor } from '../../harness/support/wait.ts';
 
 /** `once` runs a worker for one call of its handler, and returns the name of the exception that ended it. */
 const PRELUDE = `
-import asyncio, functools, time, warnings
+import asyncio, functools, logging, time
 import replicated_log as module
 log = Log(*nodes)
 def once(name, handler, **options):
@@ -121,43 +121,16 @@ print([loop.is_closed() for loop in loops])`,
       `
 def generator(entry): yield
 async def async_generator(entry): yield
-async def returns_generator(entry): return generator(entry)
-class Callable:
-    def __call__(self, entry): yield
+async def asynchronous(entry): pass
 for handler in generator, async_generator, functools.partial(generator), None:
     try: log.consume("never", handler)
     except TypeError as error: print(type(error).__name__)
-for handler in generator, async_generator, returns_generator, Callable(): print(once("jobs", handler))
-print(once("jobs", generator, handlerTimeoutMs=600000))
-async def main(): print(once("jobs", returns_generator))
+async def main(): print(once("jobs", asynchronous))
 asyncio.run(main())`,
     );
-    assert.equal(await run.succeeded(), 'TypeError\n'.repeat(10));
+    assert.equal(await run.succeeded(), 'TypeError\n'.repeat(5));
     assert.deepEqual(await counts('jobs'), RELEASED);
     assert.equal((await client.consumers()).length, 1);
-  });
-
-  it('warns about a returned future, lazy iterator, or list of awaitables or results', async (t) => {
-    const { run, counts } = await start(
-      t,
-      Array(7).fill('a'),
-      `
-from concurrent.futures import ThreadPoolExecutor
-submit = lambda: ThreadPoolExecutor().submit(int)
-async def tasks(): return [asyncio.create_task(asyncio.sleep(0))]
-for create in submit, lambda: [submit()], lambda: map(int, "1"), tasks, lambda: [None, {"message": "r"}], lambda: [{"id": 1, "message": "row"}]:
-    with warnings.catch_warnings(record=True) as caught:
-        warnings.simplefilter("always")
-        once("jobs", lambda entry: create())
-    texts = [str(one.message) for one in caught if "returned" in str(one.message)]
-    print([text.split("returned ")[1].split(",")[0] for text in texts])
-warnings.simplefilter("error", RuntimeWarning)
-once("jobs", lambda entry: submit())`,
-    );
-    const kinds = ['future', 'future', 'lazy iterator', 'list of awaitables', 'list of results'];
-    const lines = kinds.map((kind) => `['a ${kind}']\n`).join('');
-    assert.equal(await run.succeeded(), `${lines}[]\n`);
-    assert.deepEqual(await counts('jobs'), DONE);
   });
 
   it('acknowledges a handler that returns executor.map, after its calls', async (t) => {
@@ -272,7 +245,10 @@ def handle(entry):
     log.cancellation().wait()
     while not warned: time.sleep(0.01)
     raise module.Cancelled
-with warnings.catch_warnings(record=True) as warned: print(once("jobs", handle), warned[0].message)`,
+warned, collector = [], logging.Handler()
+collector.emit = warned.append
+logging.getLogger("replicated_log").addHandler(collector)
+print(once("jobs", handle), warned[0].getMessage())`,
     );
     assert.match(await run.succeeded(), /^None consumer jobs: .* message 1 is still running/);
     assert.deepEqual(await counts('jobs'), RELEASED);
@@ -307,48 +283,37 @@ once("broken", broken)`,
     assert.match(broken, /^Broken; at broken /);
   });
 
-  it('appends an accidental result only if it is valid and does not feed the consumer', async (t) => {
+  it('acknowledges an empty batch, and fails on an invalid result or a conflict', async (t) => {
     const { run, client, counts, errors } = await start(
       t,
       ['a'],
       `
 acknowledged = [
-    {"message": "row", "id": 7, "key": "k", "w": "wide", "timeout": "never"},
-    {"message": "a", "id": 7, "tags": ["other"]},
-    {"messages": ["b", "a"], "id": 7, "tags": [[], ["job"]]},
-    {"message": 7, "id": 7}, {"message": object(), 7: 7}, {"message": "m", "messages": ["m"], "id": 7},
-    {"message": "m", "id": 7, "tags": 7}, {"message": "m", "id": 7, "tags": ["two words"]},
     {"messages": []}, {"messages": (), "tags": ["job"]},
     {"message": "conditional", "unless": {"tags": ["none"]}, "w": 1},
 ]
 for index, value in enumerate(acknowledged): once(f"c{index}", lambda entry: value)
-once("entry", lambda entry: entry)
 once("invalid", lambda entry: {"message": 7})
-once("conflict", lambda entry: {"message": "m", "id": 7, "unless": {"tags": ["job"]}})`,
+once("conflict", lambda entry: {"message": "m", "unless": {"tags": ["job"]}})`,
     );
     await run.succeeded();
-    assert.deepEqual((await client.read()).messages, ['a', 'row', 'a', 'conditional']);
+    assert.deepEqual((await client.read()).messages, ['a', 'conditional']);
     for (const { name } of await client.consumers())
       if (!['invalid', 'conflict'].includes(name)) assert.deepEqual(await counts(name), DONE, name);
     assert.match((await errors('invalid')).join(), /HTTP Error 400/);
     assert.match((await errors('conflict')).join(), /^ConflictError/);
-    assert.equal(run.errors.match(/fields that no result has/g)?.length, 10);
   });
 
-  it('raises for every unknown option, and warns about the unless that decide replaces', async (t) => {
+  it('raises for an unknown option, and creates no consumer', async (t) => {
     const { run, client } = await start(
       t,
       [],
       `
-for call in (lambda: log.append("a", unles={}), lambda: log.append("a", colour="red"), lambda: log.read("tag=a"),
-        lambda: log.consume("jobs", print, tag=["a"]), lambda: log.consume("jobs", print, handlerTimeout=1)):
-    try: call()
-    except OSError as error: print(error.code, error.msg.split("'")[1])
-log.decide(["a"], lambda entries: {"message": "decided", "unless": {}})`,
+for options in {"tag": ["a"]}, {"handlerTimeout": 1}:
+    try: log.consume("jobs", print, **options)
+    except TypeError as error: print(str(error).split("'")[1])`,
     );
-    const names = ['unles', 'colour', 'tag', 'tag', 'handlerTimeout'];
-    assert.equal(await run.succeeded(), names.map((name) => `400 ${name}\n`).join(''));
-    assert.match(run.errors, /decide ignores 'unless'/);
+    assert.equal(await run.succeeded(), 'tag\nhandlerTimeout\n');
     assert.deepEqual(await client.consumers(), []);
   });
 

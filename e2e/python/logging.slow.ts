@@ -7,7 +7,7 @@ import { startRecovered } from '../../harness/support/nodes/local.ts';
 
 /** Collects the records in `records`. */
 const PRELUDE = `
-import logging, time, traceback, warnings
+import logging, traceback
 import replicated_log as module
 log, stop, records = Log(*nodes), threading.Event(), []
 collector = logging.Handler()
@@ -37,16 +37,16 @@ for one in records:
   it('gets one record for an outage that four threads meet', async (t) => {
     const program = `${PRELUDE}
 module.WARNING_INTERVAL_S = 600
-with warnings.catch_warnings(record=True) as caught:
-    warnings.simplefilter("always", RuntimeWarning)
-    for _ in range(4): threading.Thread(target=log.consume, args=("jobs", print), daemon=True).start()
-    while len(caught) < 4: time.sleep(0.05)
+outages, report = threading.Semaphore(0), module._Attempts._report_outage
+module._Attempts._report_outage = lambda *arguments: (report(*arguments), outages.release())
+for _ in range(4): threading.Thread(target=log.consume, args=("jobs", print), daemon=True).start()
+for _ in range(4): outages.acquire()
 print([(one.levelname, one.getMessage().split(",")[0]) for one in records])`;
     const run = python(t, [await fakeNode(t, (res) => void res.destroy())], program);
     assert.equal(await run.succeeded(), "[('WARNING', 'no response for 3 s')]\n");
   });
 
-  it('prints nothing besides the warning if logging is not configured', async (t) => {
+  it('prints a failure once, with its traceback, if logging is not configured', async (t) => {
     const program = `
 log, stop = Log(*nodes), threading.Event()
 log.append("job")
@@ -54,17 +54,22 @@ log.consume("jobs", lambda _: stop.set() or 1 / 0, stop=stop)`;
     const run = python(t, [await startRecovered(t, [])], program);
     await run.succeeded();
     assert.equal(run.errors.match(/message 1 failed/g)?.length, 1);
+    assert.match(run.errors, /Traceback.*ZeroDivisionError/s);
   });
 
-  /** Fails a job under the manual's filter for warnings. */
   const FAIL_ONE = `
-import logging.config, warnings
+import logging.config
 logging.config.dictConfig({"version": 1})
 logging.basicConfig()
-warnings.filterwarnings("ignore", "consumer ", RuntimeWarning)
 log, stop = Log(*nodes), threading.Event()
 log.append("job")
 log.consume("jobs", lambda _: stop.set() or 1 / 0, stop=stop)`;
+
+  it('is the only report of a failure', async (t) => {
+    const run = python(t, [await startRecovered(t, [])], FAIL_ONE);
+    await run.succeeded();
+    assert.equal(run.errors.match(/message 1 failed/g)?.length, 1);
+  });
 
   it('is not disabled by a dictConfig after the import', async (t) => {
     const run = python(t, [await startRecovered(t, [])], FAIL_ONE);
@@ -72,18 +77,18 @@ log.consume("jobs", lambda _: stop.set() or 1 / 0, stop=stop)`;
     assert.match(run.errors, /^WARNING:replicated_log:consumer jobs: attempt 1 of message 1/);
   });
 
-  it('is replaced by a warning that passes that filter, if it is disabled', async (t) => {
+  it('is replaced by the root logger if it is disabled', async (t) => {
     const program = `import logging\nlogging.getLogger("replicated_log")${FAIL_ONE}`;
     const run = python(t, [await startRecovered(t, [])], program);
     await run.succeeded();
-    assert.match(run.errors, /RuntimeWarning: the logger .* is disabled.*ZeroDivisionError/);
+    assert.match(run.errors, /^WARNING:root:consumer jobs: attempt 1 .*ZeroDivisionError/s);
   });
 
   it('keeps no memory for 100,000 failures', async (t) => {
     // Deliveries from a node would take a minute.
     const program = `
-import gc, warnings, replicated_log as module
-warnings.showwarning = lambda *_: None
+import gc, logging, replicated_log as module
+logging.getLogger().addHandler(logging.NullHandler())
 worker = module._Worker(module._Consumer(Log(1), "jobs", threading.Event()), None)
 before = sys.getallocatedblocks()
 for seq in range(100000): worker._settle_raised({"id": "id", "seq": seq, "attempt": 1}, KeyError(seq))

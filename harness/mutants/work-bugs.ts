@@ -21,13 +21,13 @@ export const WORK_BUGS: FeatureBugs = {
       guarantee: 'All results of a job are one batch',
     },
     'work: a return value is a result': {
-      text: '() => this.#succeed(),',
-      replacement: '(returned) => this.#succeed() ?? returned,',
+      text: 'this.#succeed(resolved),',
+      replacement: 'this.#succeed(resolved) ?? resolved,',
       guarantee: 'The return value of a handler is ignored',
     },
     'work: a job that throws after an emit succeeds': {
       text: 'return this.#fail(error);',
-      replacement: 'return this.#results.length > 0 ? this.#succeed() : this.#fail(error);',
+      replacement: 'return this.#results.length > 0 ? this.#succeed(null) : this.#fail(error);',
       guarantee: 'A job that throws is retried, and its results are dropped',
     },
     'work: emit accepts events after a timeout': {
@@ -71,8 +71,8 @@ export const WORK_BUGS: FeatureBugs = {
       guarantee: 'A stopping worker aborts a slow job, which costs no attempt',
     },
     'work: onFinalFailure has its own idempotency key': {
-      text: 'const key = this.#input.idempotencyKey;',
-      replacement: "const key = this.#input.idempotencyKey + (this.#failure ? 'f' : '');",
+      text: 'const key = this.#idempotencyKey;',
+      replacement: "const key = this.#idempotencyKey + (this.#failure ? 'f' : '');",
       guarantee: "The log gets the handler's events or those of `onFinalFailure`, never both",
     },
     'work: an oversized result waits forever': {

@@ -210,7 +210,6 @@ describe('consume', () => {
     await untilCounts(client, 0, 0);
     const { messages } = await client.read({
       tags: ['done'],
-      readConcern: 'linearizable',
       waitMs: 60_000,
     });
     const inputs = messages.map((message) => Number.parseInt(message, 10));

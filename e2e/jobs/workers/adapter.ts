@@ -19,8 +19,6 @@ export type WorkerKind = 'typescript' | 'python' | 'command';
  * | `exit` | calls `process.exit(3)` or `sys.exit(3)`, or exits with 127 |
  * | `hang` | never returns, and ignores its cancellation |
  * | `return-entry` | returns its argument |
- * | `return-untagged` | returns its argument without `tags` |
- * | `add-tag TAG` | returns its argument with that tag too |
  * | `return JSON` | returns that value |
  */
 export type Behaviour =
@@ -35,8 +33,6 @@ export type Behaviour =
   | 'exit'
   | 'hang'
   | 'return-entry'
-  | 'return-untagged'
-  | `add-tag ${string}`
   | `return ${string}`;
 
 /** The options of `consume` that scenarios use. An adapter passes only those that are present. */

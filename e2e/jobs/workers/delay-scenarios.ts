@@ -40,7 +40,7 @@ export const DELAY_SCENARIOS: readonly Scenario[] = [
     name: 'makes a dead letter of a permanent failure at once',
     messages: ['fail-permanently', 'succeed'],
     async run(f) {
-      assert.match(await f.drain(), /attempt 1 of message 1 failed.*no such user/);
+      assert.match(await f.drain(), /attempt 1 of message 1 failed.*no such user/s);
       assert.deepEqual([f.started, await f.listDead()], [[1, 2], [[1, 1]]]);
       assert.match((await f.client.deadLetters(JOBS))[0]?.error ?? '', /no such user/);
     },

@@ -40,11 +40,6 @@ def handle(entry: dict) -> object:
         threading.Event().wait()
     if message == "return-entry":
         return entry
-    if message == "return-untagged":
-        return {name: value for name, value in entry.items() if name != "tags"}
-    if message.startswith("add-tag "):
-        entry["tags"].append(message[len("add-tag ") :])
-        return entry
     return json.loads(message[len("return ") :]) if message.startswith("return ") else None
 
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { waitFor } from '../../../harness/support/wait.ts';
 import { JOBS } from './fixture.ts';
 import { type RecordedPull, startRecordingProxy } from './recording-proxy.ts';
-import { countMatches, type Scenario, succeed } from './scenarios.ts';
+import { type Scenario, succeed } from './scenarios.ts';
 
 /** The messages have no key, so this limit delays none of them. */
 const KEY_LIMIT = { orderBy: 'tenant:', maxPerKeyPerMinute: 1 };
@@ -21,14 +21,12 @@ export const RATE_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
-    name: 'keeps the rate limits that it omits, and warns once about each',
+    name: 'keeps the rate limits that it omits, without a warning',
     settings: { orderBy: 'tenant:' },
     messages: ['succeed'],
     async run(f) {
       await f.client.createConsumer(JOBS, { ...KEY_LIMIT, maxPerMinute: 60 });
-      const warnings = await f.drain();
-      for (const limit of [/max-?per-?minute of 60,/i, /max-?per-?key-?per-?minute of 1,/i])
-        assert.equal(countMatches(warnings, limit), 1, warnings);
+      assert.equal(await f.drain(), '');
       await f.waitForStatus({ ...KEY_LIMIT, maxPerMinute: 60 });
     },
   },

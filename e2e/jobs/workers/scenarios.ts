@@ -166,48 +166,26 @@ export const SCENARIOS: readonly Scenario[] = [
     },
   },
   {
-    name: 'does not feed itself with a returned entry or row, and warns once',
+    name: 'makes a dead letter of a returned entry or row at once, and appends nothing',
     except: NO_RESULTS,
-    messages: ['return-entry', returning({ id: 7, message: 'return-entry' })],
+    messages: ['return-entry', returning({ id: 7, message: 'a' })],
     async run(f) {
-      assert.equal(countMatches(await f.drain(), /fields that no result has \(\w/), 1);
-      assert.deepEqual([await f.read(3), f.started], [['return-entry'], [1, 2, 3]]);
+      await f.drain();
+      assert.deepEqual([await f.read(3), f.started], [[], [1, 2]]);
+      assert.deepEqual(await f.listDead(), [
+        [1, 1],
+        [2, 1],
+      ]);
     },
   },
   {
-    name: 'appends a row with the same text only if its filter does not match the row',
+    name: 'fails the attempt of an invalid result',
     except: NO_RESULTS,
-    settings: { tags: [JOB_TAG] },
-    messages: ['return-entry', 'return-untagged'],
+    settings: { maxAttempts: 2, retryMs: 0 },
+    messages: [returning({ message: 7 })],
     async run(f) {
       await f.drain();
-      assert.deepEqual(await f.read(3), ['return-untagged']);
-    },
-  },
-  {
-    name: 'treats its entry with other tags as a result, whether that is valid or not',
-    except: NO_RESULTS,
-    settings: { tags: [JOB_TAG], maxAttempts: 1 },
-    messages: ['add-tag approved', 'add-tag a,b'],
-    async run(f) {
-      await f.drain();
-      assert.deepEqual([await f.read(3), f.started], [['add-tag approved'], [1, 2, 3]]);
-      assert.equal((await f.listDead()).length, 1);
-    },
-  },
-  {
-    name: 'acknowledges an invalid row, but fails on an invalid result',
-    except: NO_RESULTS,
-    settings: { maxAttempts: 1 },
-    messages: [
-      { id: 7, message: null },
-      { id: 8, message: { text: 'a' } },
-      { id: 9, message: 'a', tags: 'x,y' },
-      { message: 7 },
-    ].map(returning),
-    async run(f) {
-      await f.drain();
-      assert.deepEqual([await f.read(5), await f.listDead()], [[], [[4, 1]]]);
+      assert.deepEqual([await f.read(2), await f.listDead()], [[], [[1, 2]]]);
     },
   },
   {

@@ -24,9 +24,6 @@ function handle(entry: Delivery) {
   if (message === 'exit') process.exit(3);
   if (message === 'hang') return new Promise(() => {});
   if (message === 'return-entry') return entry;
-  if (message === 'return-untagged') return { ...entry, tags: undefined };
-  if (message.startsWith('add-tag '))
-    return { ...entry, tags: [...(entry.tags ?? []), message.slice('add-tag '.length)] };
   return message.startsWith('return ') ? JSON.parse(message.slice('return '.length)) : null;
 }
 

@@ -175,22 +175,6 @@ describe('a handler whose work would be dropped', () => {
     for (const handler of [function* () {}, async function* () {}])
       await assert.rejects((await start(t, {}, handler as never)).ended, /not be a generator/);
   });
-
-  it('gets one warning for a returned generator, or an array of promises or results', async (t) => {
-    const cases = [
-      [(function* () {})(), /a generator/],
-      [[Promise.resolve()], /Promise\.all/],
-      [[{ message: 'a' }], /array of results/],
-      [[null, { message: 'a' }], /array of results/],
-      [[{ id: 1, message: 'a database row' }], /^$/],
-    ] as const;
-    for (const [value, expected] of cases) {
-      const { node, warnings } = await start(t, {}, () => value as never);
-      await waitFor('both acks', () => node.sent('ack').length === 2);
-      assert.match(warnings.join(), expected);
-      assert.ok(warnings.length <= 1);
-    }
-  });
 });
 
 describe("a handler's signal", () => {
