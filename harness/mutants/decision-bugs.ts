@@ -13,10 +13,10 @@ export const DECISION_BUGS: FeatureBugs = {
       replacement: 'outcome.value === null',
       guarantee: "A decider's error is not based on a stale history",
     },
-    'decide: an unconfirmed decision is silent': {
-      text: 'warnings.noteUnconfirmed(error);',
-      replacement: '',
-      guarantee: 'An unconfirmed decision returns with a warning',
+    'decide: a read at majority counts as a confirmation': {
+      text: "this.#update(nodes.masterReads, 'linearizable');",
+      replacement: "this.#update(nodes.masterReads, 'majority');",
+      guarantee: 'An unconfirmed decision is never returned',
     },
     "decide: the client's appends are not awaited": {
       text: 'afterMyWrites: true }',
@@ -28,10 +28,10 @@ export const DECISION_BUGS: FeatureBugs = {
       replacement: 'unless, waitMs,',
       guarantee: 'A decision waits for its `w`',
     },
-    'decide: a trimmed log is not reported': {
-      text: 'warnings.noteStart(history.end.start)',
-      replacement: 'warnings.noteStart(1)',
-      guarantee: 'A decision on a trimmed log warns',
+    'decide: a trim is ignored': {
+      text: 'end.start > 1 &&',
+      replacement: 'false &&',
+      guarantee: 'A decision on a trimmed log throws',
     },
   },
   'src/lib/sdk/events/event-log.ts': {

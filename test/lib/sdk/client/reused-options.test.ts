@@ -58,17 +58,25 @@ describe('options that change after the call', () => {
 
   it('do not affect the retries of get, trim and member changes, or handOver', async (t) => {
     const body = { seq: 1, message: 'a', w: 2, acked: [], pending: [], start: 1, epoch: 2 };
-    const calls: Record<
-      string,
-      (client: ReplicatedLogClient, options: object) => Promise<unknown>
-    > = {
-      'GET /messages/1?w=2 undefined ': (client, options) => client.get(1, options),
-      'DELETE /messages?before=1 undefined ': (client, options) => client.trim(1, options),
-      'PUT /members/d Bearer first ': (client, options) => client.addMember('d', options),
-      'DELETE /members/d Bearer first ': (client, options) => client.removeMember('d', options),
-      'POST /handover Bearer first {"to":"b"}': (client, options) => client.handOver(options),
+    type Call = (client: ReplicatedLogClient, options: object) => Promise<unknown>;
+    const clusterToken = 'first';
+    const calls: Record<string, [object, Call]> = {
+      'GET /messages/1?w=2 undefined ': [{ w: 2 }, (client, options) => client.get(1, options)],
+      'DELETE /messages?before=1 undefined ': [{}, (client, options) => client.trim(1, options)],
+      'PUT /members/d Bearer first ': [
+        { clusterToken },
+        (client, options) => client.addMember('d', options),
+      ],
+      'DELETE /members/d Bearer first ': [
+        { clusterToken },
+        (client, options) => client.removeMember('d', options),
+      ],
+      'POST /handover Bearer first {"to":"b"}': [
+        { clusterToken, to: 'b' },
+        (client, options) => client.handOver(options),
+      ],
     };
-    for (const [expected, call] of Object.entries(calls)) {
+    for (const [expected, [options, call]] of Object.entries(calls)) {
       const failures = expected.includes('/handover') ? [] : [rejectWith(503, 'no-master')];
       const { client, seen } = await fakeNode(
         t,
@@ -76,7 +84,6 @@ describe('options that change after the call', () => {
           json(res, 200, { ...body, master: 'b', members: [], readers: [] }),
         ),
       );
-      const options = { w: 2, to: 'b', clusterToken: 'first' };
       const result = call(client, options);
       Object.assign(options, { w: 1, to: 'c', clusterToken: 'next', signal: AbortSignal.abort() });
       await result;

@@ -1,7 +1,7 @@
 /** The effect of each option and default of `decide`, in the client and in `EventLog`. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { recordWarnings, tags } from '../../../../../harness/sdk/client/decide/support.ts';
+import { tags } from '../../../../../harness/sdk/client/decide/support.ts';
 import { startWithLag } from '../../../../../harness/sdk/client/layouts.ts';
 import { clientOf, disableHedging } from '../../../../../harness/sdk/client/support.ts';
 import { setFaults } from '../../../../../harness/support/http/client.ts';
@@ -94,17 +94,45 @@ for (const [name, decide] of Object.entries(CALLS)) {
       await assert.rejects(deciding, /enough/);
     });
 
-    it('warns once for each client on a trimmed log, except with allowTrimmed', async (t) => {
-      const warnings = recordWarnings(t);
-      const master = await startRecovered(t, []);
-      const log = clientOf([master]);
-      await decide(log, {});
+    it('throws on a trimmed log before its decider runs, unless allowTrimmed', async (t) => {
+      const log = clientOf([await startRecovered(t, [])]);
+      await log.append([message, message], { tags });
       await log.trim(2);
-      await decide(log, { allowTrimmed: true });
-      assert.equal(warnings.length, 0);
-      for (const client of [log, log, clientOf([master])]) await decide(client, {});
-      assert.equal(warnings.length, 2);
-      assert.match(warnings.join(), /trimmed before seq 2\b.*allowTrimmed/);
+      await assert.rejects(
+        decide(log, {}, () => assert.fail()),
+        {
+          name: 'TrimmedError',
+          start: 2,
+          message: /trimmed before seq 2\b.*allowTrimmed/,
+        },
+      );
+      assert.deepEqual(await listCounts(log, { allowTrimmed: true }), [1]);
     });
+
+    for (const [outcome, appends] of [
+      ['a null', false],
+      ['a conflict', true],
+    ] as const)
+      for (const before of [2, 4])
+        it(`throws if the log is trimmed before seq ${before} during ${outcome}`, async (t) => {
+          const log = clientOf([await startRecovered(t, [])]);
+          await log.append(message, { tags });
+          const rule = t.mock.fn(async () => {
+            await log.append([message, message], { tags });
+            await log.trim(before);
+            return appends;
+          });
+          await assert.rejects(decide(log, {}, rule), { start: before, message: /allowTrimmed/ });
+          assert.equal(rule.mock.callCount(), 1);
+        });
   });
 }
+
+it('a decision with an unknown field throws, and appends nothing', async (t) => {
+  const log = clientOf([await startRecovered(t, [])]);
+  await assert.rejects(
+    log.decide({ tags }, () => ({ message, tag: tags })),
+    /^TypeError: a decision has no field 'tag'; its fields are message, messages, tags/,
+  );
+  assert.equal((await log.read()).length, 0);
+});
