@@ -2,9 +2,9 @@
 
 import { resolve } from 'node:path';
 import { inspect } from 'node:util';
-import { rejectUnknownOptions } from '../../sdk/client/arguments.ts';
-import { isWithinEditDistance } from '../../sdk/client/edit-distance.ts';
+import { requireOptions } from '../../sdk/client/arguments.ts';
 import { SETTINGS } from '../../server/runtime/config/settings.ts';
+import { isWithinEditDistance } from './edit-distance.ts';
 
 /** Each node is a process, and no test needs more. */
 const NODES_MAX = 9;
@@ -26,9 +26,8 @@ export interface ParsedOptions {
 
 /** @throws TypeError or RangeError for an unknown or invalid option */
 export function parseOptions(options: unknown): ParsedOptions {
-  const { nodes = 1, env = {}, ...others } = requireObject('the options', options);
-  const description = 'nodes and env, which takes settings such as DATA_DIR';
-  rejectUnknownOptions('startLog', others, ['nodes', 'env'], description);
+  const given = requireObject('the options', options);
+  const { nodes = 1, env = {} } = requireOptions('startLog', given, ['nodes', 'env']);
   if (typeof nodes !== 'number' || !Number.isInteger(nodes) || nodes < 1 || nodes > NODES_MAX) {
     const rule = `nodes must be an integer from 1 to ${NODES_MAX}; got ${inspect(nodes)}`;
     throw typeof nodes === 'number' ? new RangeError(rule) : new TypeError(rule);
@@ -47,7 +46,7 @@ export function parseOptions(options: unknown): ParsedOptions {
 function requireObject(name: string, value: unknown): Record<string, unknown> {
   // Not `instanceof`: under Jest, objects may come from another realm.
   if (typeof value === 'object' && value !== null && !(Symbol.iterator in value))
-    return { ...value };
+    return value as Record<string, unknown>;
   throw new TypeError(`${name} of startLog() must be an object; got ${inspect(value)}`);
 }
 

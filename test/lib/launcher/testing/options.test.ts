@@ -30,7 +30,7 @@ describe('the options of startLog', () => {
   const rejected: [unknown, RegExp][] = [
     [3, /^TypeError: the options of startLog\(\) must be an object; got 3/],
     [null, /must be an object; got null/],
-    [{ node: 3 }, /^TypeError: startLog\(\) has no option 'node'; its options are nodes and env/],
+    [{ node: 3 }, /^TypeError: startLog\(\) has no option 'node'; its options are nodes, env$/],
     [{ nodes: 0 }, /^RangeError: nodes must be an integer from 1 to 9; got 0/],
     [{ nodes: 10 }, /^RangeError: nodes must/],
     [{ nodes: 2.5 }, /^RangeError: nodes must/],
