@@ -25,8 +25,9 @@ interface Details {
 }
 
 /**
- * An event or a stored message is not JSON, has an unknown type, or fails its schema. `message`
- * quotes no value. No retry can succeed, so in a handler this error makes a dead letter at once.
+ * An event or a stored message is not JSON, has an unknown type, or fails its schema; or a new event
+ * has a field that its schema drops, or a value that JSON cannot store. `message` quotes no value.
+ * No retry can succeed, so in a handler this error makes a dead letter at once.
  */
 export class InvalidEventError extends PermanentError {
   override readonly name: string = 'InvalidEventError';
@@ -34,7 +35,7 @@ export class InvalidEventError extends PermanentError {
   readonly type: string | undefined;
   /** The seq of a stored message; undefined for a new event, which was not appended. */
   readonly seq: number | undefined;
-  /** The issues that the schema has found. Not enumerable, so that loggers omit quoted values. */
+  /** The invalid fields. Not enumerable, so that loggers omit quoted values. */
   declare readonly issues: readonly EventIssue[];
 
   constructor(reason: string, { type, seq, issues = [], cause }: Details = {}) {

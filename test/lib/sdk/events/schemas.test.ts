@@ -79,9 +79,9 @@ it('rejects an event that could not be read back', async (t) => {
   const many = Object.fromEntries(range(1, 12).map((n) => [n, '']));
   for (const [value, message] of [
     [{ type: 'dated', at: new Date() }, /JSON form: at$/],
-    [{ type: 'scored', by: { 'ann@example.org': Number.NaN } }, /invalid Date: by\.\*$/],
+    [{ type: 'scored', by: { 'ann@example.org': Number.NaN } }, /NaN or Infinity, .*: by\.\*$/],
     [{ type: 'scored', by: many }, /by\.10, and 2 more$/],
-    [{ ...PAID, times: [null, new Date('x')] }, /invalid Date: times\.1$/],
+    [{ ...PAID, times: [null, new Date('x')] }, /invalid Date, .*: times\.1$/],
     [{ type: 'typed' }, /: type; a schema gets the fields without 'type'$/],
     [{ ...PAID, cents: 1n }, /no JSON form/],
     [{ ...PAID, toJSON: () => ({}) }, /lacks that type/],
