@@ -30,6 +30,7 @@ import { PLACEMENT_BUGS } from './placement-bugs.ts';
 import { PYTHON_BUGS } from './python-bugs.ts';
 import { RATE_BUGS } from './rate-bugs.ts';
 import { RATE_LIMIT_BUGS } from './rate-limit-bugs.ts';
+import { READ_CONCERN_BUGS } from './read-concern-bugs.ts';
 import { READ_MODEL_BUGS } from './read-model-bugs.ts';
 import { RECOVERY_BUGS } from './recovery-bugs.ts';
 import { REPLAY_BUGS } from './replay-bugs.ts';
@@ -66,6 +67,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...withSeeds(rateSeeds, mutantsFor('elections', RATE_BUGS)),
   ...mutantsForFeature(ADDRESS_BUGS),
   ...mutantsForFeature(WRITE_CONCERN_BUGS),
+  ...mutantsForFeature(READ_CONCERN_BUGS),
   ...mutantsForFeature(DECISION_BUGS),
   ...mutantsForFeature(ENTITY_BUGS),
   ...mutantsForFeature(READ_MODEL_BUGS),

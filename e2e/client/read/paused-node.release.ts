@@ -1,4 +1,4 @@
-/** Programs that list the master first, so that they do not read from a secondary that lags. */
+/** Programs that list the master first, so that their local reads and tails avoid a secondary that lags. */
 import assert from 'node:assert/strict';
 import { connect, createServer, type Socket } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
@@ -18,6 +18,8 @@ import { freePort } from '../../../harness/support/nodes/port.ts';
 import { NEVER_MS } from '../../../harness/support/time.ts';
 import { waitFor } from '../../../harness/support/wait.ts';
 import { ReplicatedLogClient } from '../../../src/client.ts';
+
+const LOCAL = { readConcern: 'local' } as const;
 
 /** A TCP proxy that behaves like a stopped process until `resume` is called. */
 async function startPausedLink(t: TestContext, targetPort: number) {
@@ -44,7 +46,7 @@ async function startPausedLink(t: TestContext, targetPort: number) {
 
 /** A secondary that has only the message `a`. */
 function startLaggingNode(t: TestContext) {
-  const position = { 'log-length': '1', 'log-epoch': '1' };
+  const position = { 'log-length': '1', 'log-committed': '1', 'log-epoch': '1' };
   const entry = { seq: 1, message: 'a' };
   return fakeNode(t, (res, { method, url, headers }) => {
     if (method === 'POST') rejectWith(405, 'method-not-allowed')(res);
@@ -72,9 +74,9 @@ async function startNodes(t: TestContext) {
 
 /** Each call resolves with the length of the log at the node that has served it. */
 const READS: Record<string, (client: ReplicatedLogClient) => Promise<number>> = {
-  read: async (client) => (await client.read()).messages.length,
-  'read with last': async (client) => (await client.read({ last: 5 })).messages.length,
-  readAll: async (client) => (await collected(client.readAll())).length,
+  read: async (client) => (await client.read(LOCAL)).messages.length,
+  'read with last': async (client) => (await client.read({ ...LOCAL, last: 5 })).messages.length,
+  readAll: async (client) => (await collected(client.readAll(LOCAL))).length,
   health: async (client) => (await client.health()).length,
 };
 
@@ -84,7 +86,7 @@ describe('after a pause of the first node', { concurrency: true }, () => {
       const { lagging, resume, newClient } = await startNodes(t);
       const reading = read(newClient({ timeoutMs: NEVER_MS }));
       await waitFor('the time for a hedge', () => lagging.seen.length > 0);
-      await lagging.client.read();
+      await lagging.client.read(LOCAL);
       resume();
       assert.equal(await reading, 2);
     });
@@ -101,7 +103,7 @@ describe('after a pause of the first node', { concurrency: true }, () => {
   it('reads return to it after their timeoutMs has passed', async (t) => {
     const { resume, newClient } = await startNodes(t);
     const client = newClient({ timeoutMs: 1000 });
-    const readLength = async () => (await client.read().catch(() => null))?.length;
+    const readLength = async () => (await client.read(LOCAL).catch(() => null))?.length;
     await waitFor('a read at the second node', async () => (await readLength()) === 1);
     resume();
     await waitFor('a read at the first node', async () => (await readLength()) === 2);
@@ -110,9 +112,9 @@ describe('after a pause of the first node', { concurrency: true }, () => {
   it('a hedged get has not moved the reads of a client with an explicit timeoutMs', async (t) => {
     const { resume, newClient } = await startNodes(t);
     const client = newClient({ timeoutMs: NEVER_MS });
-    assert.equal((await client.get(1)).message, 'a');
+    assert.equal((await client.get(1, LOCAL)).message, 'a');
     resume();
-    assert.deepEqual((await client.read()).messages, ['a', 'b']);
+    assert.deepEqual((await client.read(LOCAL)).messages, ['a', 'b']);
   });
 
   it('a tail has waited for it, with an explicit timeoutMs', async (t) => {
@@ -146,9 +148,9 @@ describe('after a pause of the first node', { concurrency: true }, () => {
     const program = `
 import pickle, time
 log = Log(*nodes)
-print(log.read())
+print(log.read("readConcern=local"))
 pickle.dumps(log)
-while log.read() != ["a", "b"]: time.sleep(0.05)
+while log.read("readConcern=local") != ["a", "b"]: time.sleep(0.05)
 print("returned")`;
     const run = python(t, nodes, program);
     await waitFor('the first read', () => run.output.includes("['a']"));
@@ -162,7 +164,7 @@ print("returned")`;
     const program = `
 import random
 random.choice = lambda nodes: nodes[-1]
-for entry in Log(*nodes).follow(): print(entry["message"])`;
+for entry in Log(*nodes).follow(query="readConcern=local"): print(entry["message"])`;
     const run = python(t, nodes, program);
     await waitFor('the first message', () => run.output === 'a\n');
     resume();
@@ -175,19 +177,20 @@ it('a read of log.py with a timeout waits for its first node as long as an appen
   skip,
 }, async (t) => {
   const node = await fakeNode(t, (res) => json(res, 200, []));
-  const program = 'for timeout in (60, 4, 2): Log(nodes[0], nodes[0]).read(timeout=timeout)';
+  const program =
+    'for timeout in (60, 4, 2): Log(nodes[0], nodes[0]).read("readConcern=local", timeout=timeout)';
   await python(t, [node], program).succeeded();
   // The timeout of a request is 1 s more than its wait.
   const waits = new Set(node.seen.map(({ headers }) => headers.prefer));
   assert.deepEqual([...waits], ['wait=3', 'wait=1', 'wait=0']);
 });
 
-it("after a pause of the first node, the next read has the program's own append", async (t) => {
+it("after a pause of the first node, the next local read has the program's own append", async (t) => {
   const { resume, newClient } = await startNodes(t);
   const client = newClient();
-  await client.read();
+  await client.read(LOCAL);
   resume();
   await client.append('c', { w: 1 });
   disableHedging(t);
-  assert.deepEqual((await client.read()).messages, ['a', 'b', 'c']);
+  assert.deepEqual((await client.read(LOCAL)).messages, ['a', 'b', 'c']);
 });

@@ -18,7 +18,7 @@ import {
 } from '../../../../../harness/sdk/client/support.ts';
 
 const RANGE = { from: 2, to: 3 };
-const POSITION = { 'log-length': 3, 'log-epoch': 1 };
+const POSITION = { 'log-length': 3, 'log-epoch': 1, 'log-committed': 3 };
 const NDJSON = { 'content-type': 'application/x-ndjson', ...POSITION };
 const EVENTS = { 'content-type': 'text/event-stream', ...POSITION };
 

@@ -19,7 +19,7 @@ import type { ReplicatedLogClient } from '../../../../../src/client.ts';
 import { HEDGE_MS } from '../../../../../src/lib/sdk/client/read/hedge.ts';
 
 const POSITION = { 'log-length': '1', 'log-epoch': '1', 'log-committed': '1' };
-const readConcern = 'linearizable';
+const LOCAL = { readConcern: 'local' } as const;
 
 /** No request times out and no periodic check runs before the client gives up, so only failover can complete a call. */
 function clientWithoutTimeouts(nodes: readonly { readonly url: string }[]) {
@@ -52,16 +52,14 @@ async function firstOf<Item>(items: AsyncIterable<Item>): Promise<Item | undefin
 const READS: Record<string, [(client: ReplicatedLogClient) => Promise<unknown>, unknown]> = {
   read: [async (c) => (await c.read()).messages, ['a', 'b']],
   'majority read': [async (c) => (await c.read({ readConcern: 'majority' })).length, 2],
-  'linearizable read': [async (c) => (await c.read({ readConcern, last: 0 })).length, 2],
+  'local read': [async (c) => (await c.read(LOCAL)).length, 2],
   'read with minSeq': [async (c) => (await c.read({ minSeq: 2 })).length, 2],
   'read with last': [async (c) => (await c.read({ last: 1 })).messages, ['b']],
   readAll: [async (c) => seqsOf(await collected(c.readAll())), [1, 2]],
+  'local readAll': [async (c) => seqsOf(await collected(c.readAll(LOCAL))), [1, 2]],
   get: [async (c) => (await c.get(2)).message, 'b'],
-  'linearizable get': [async (c) => (await c.get(2, { readConcern })).message, 'b'],
-  'linearizable get beyond the end': [
-    (c) => c.get(3, { readConcern }).catch(({ problem }) => problem),
-    'not-found',
-  ],
+  'local get': [async (c) => (await c.get(2, LOCAL)).message, 'b'],
+  'get beyond the end': [(c) => c.get(3).catch(({ problem }) => problem), 'not-found'],
   health: [async (c) => (await c.health()).role, 'master'],
   tail: [async (c) => (await firstOf(c.tail()))?.message, 'a'],
 };
@@ -76,7 +74,7 @@ describe('when the first node hangs', { concurrency: true }, () => {
       // A read that the healthy node serves slowly is hedged, and so reaches the hanging node too.
       await waitFor('a read that skips the hanging node', async () => {
         const { length } = hanging.seen;
-        await client.read();
+        await call(client);
         return hanging.seen.length === length;
       });
     });
@@ -116,7 +114,7 @@ describe('when the first node hangs', { concurrency: true }, () => {
   it('a hedge may wait for all of waitMs, not only for its share', async (t) => {
     const next = await fakeNode(t, (res) => json(res, 200, ['a'], POSITION));
     const hanging = await hangingNode(t);
-    await clientWithoutTimeouts([hanging, next]).read({ readConcern, waitMs: 200_000 });
+    await clientWithoutTimeouts([hanging, next]).read({ waitMs: 200_000 });
     assert.equal(hanging.seen[0]?.headers.prefer, 'wait=100');
     assert.match(`${next.seen[0]?.headers.prefer}`, /^wait=(1[4-9]\d|200)$/);
   });
@@ -145,7 +143,7 @@ describe('an open tail', { concurrency: true }, () => {
   it('leaves a hanging node when a read of another client has seen more elsewhere', async (t) => {
     const { master, hanging, tail } = await stalledTail(t);
     await clientOf([master]).append('c');
-    await clientWithoutTimeouts([master, hanging]).read({ readConcern, last: 0 });
+    await clientWithoutTimeouts([master, hanging]).read({ last: 0 });
     assert.deepEqual((await tail.until(3)).seqs, [1, 2, 3]);
   });
 
@@ -175,10 +173,10 @@ describe('a node that is only slow', { concurrency: true }, () => {
     [404, 'not-found'],
     [503, 'not-caught-up'],
   ] as const) {
-    it(`still serves a get that the next node rejects with ${status}`, async (t) => {
+    it(`still serves a local get that the next node rejects with ${status}`, async (t) => {
       const [slow, last] = [await hangingNode(t), await hangingNode(t)];
       const rejecting = await fakeNode(t, rejectWith(status, problem));
-      const entry = clientWithoutTimeouts([slow, rejecting, last]).get(1);
+      const entry = clientWithoutTimeouts([slow, rejecting, last]).get(1, LOCAL);
       await waitFor('the last hedge', () => last.open.size === 1 && slow.open.size === 1);
       for (const res of slow.open) json(res, 200, { seq: 1, message: 'a' });
       assert.equal((await entry).message, 'a');

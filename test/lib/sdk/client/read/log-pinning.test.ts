@@ -18,6 +18,9 @@ import { ReplicatedLogClient } from '../../../../../src/client.ts';
 
 validateResponses();
 
+/** Only a local read is served by a node that has no master. */
+const LOCAL = { readConcern: 'local' } as const;
+
 it('reads its own writes only from nodes with the same log id', async (t) => {
   disableHedging(t);
   const [old, master] = await Promise.all([startSecondary(t), startRecovered(t, [])]);
@@ -27,12 +30,13 @@ it('reads its own writes only from nodes with the same log id', async (t) => {
   const nodes = [old.url, master.url];
   const client = new ReplicatedLogClient({ nodes, backoffBaseMs: 10 });
   assert.equal(
-    (await client.get(1)).message,
+    (await client.get(1, LOCAL)).message,
     'old 1',
     'the client is not pinned before its first append',
   );
   assert.equal((await client.append('new 2')).seq, 2);
   for (const round of ['at once', 'again']) {
+    assert.equal((await client.get(2, LOCAL)).message, 'new 2', round);
     assert.equal((await client.get(2)).message, 'new 2', round);
     assert.equal((await client.get(2, { w: 1 })).message, 'new 2', round);
     assert.deepEqual((await client.read({ afterMyWrites: true })).messages, ['new 1', 'new 2']);
@@ -46,19 +50,19 @@ it('reads its own writes only from nodes with the same log id', async (t) => {
     message: /has a different log \(before\); expected /,
   };
   assert.deepEqual(
-    (await client.read()).messages,
+    (await client.read(LOCAL)).messages,
     ['old 1', 'old 2'],
-    'a plain read accepts any log',
+    'a local read accepts any log',
   );
-  await assert.rejects(client.get(2), otherLogError);
-  assert.equal((await client.get(2)).message, 'old 2', 'the error has unpinned the log');
+  await assert.rejects(client.get(2, LOCAL), otherLogError);
+  assert.equal((await client.get(2, LOCAL)).message, 'old 2', 'the error has unpinned the log');
 });
 
 const CALLS: Record<string, (client: ReplicatedLogClient) => Promise<unknown>> = {
   'an entry': (client) => client.get(1),
   'an entry beyond the end': (client) =>
     client.get(3).catch((error) => assert.equal(error.problem, 'not-found', error)),
-  'a committed entry': (client) => client.get(1, { readConcern: 'linearizable' }),
+  'a local entry': (client) => client.get(1, LOCAL),
   'the acks of an entry': (client) => client.get(1, { w: 1 }),
   'a page': (client) => client.read({ afterMyWrites: true, waitMs: 0 }),
   'all entries': (client) => collected(client.readAll({ afterMyWrites: true, waitMs: 0 })),

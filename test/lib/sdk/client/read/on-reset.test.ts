@@ -82,7 +82,7 @@ function holdReset() {
 /** The error of a call to a node that responds with this problem. */
 async function getProblem(t: TestContext, status: number, name: string): Promise<unknown> {
   const { client } = await fakeNode(t, rejectWith(status, name));
-  return client.read().catch((error) => error);
+  return client.read({ waitMs: 0 }).catch((error) => error);
 }
 
 for (const finder of ['node', 'client'] as const) {
@@ -93,7 +93,8 @@ for (const finder of ['node', 'client'] as const) {
         const steps: string[] = [];
         const onReset = async () => {
           // A tail that did not wait would have its next entry before these responses.
-          for (let count = 0; count < 3; count++) await client.read().catch(() => {});
+          for (let count = 0; count < 3; count++)
+            await client.read({ readConcern: 'local' }).catch(() => {});
           steps.push('repaired');
         };
         await readFirst(client, { ...RESUMED, onReset });

@@ -35,7 +35,8 @@ const line = (seq: number) => `{"seq":${seq},"message":"m${seq}"}\n`;
 const event = (seq: number) => `id: ${seq}\ndata: ${line(seq)}\n`;
 
 function begin(res: ServerResponse, type: string, length = 0): ServerResponse {
-  res.writeHead(200, { 'content-type': type, 'log-length': length, 'log-epoch': 1 });
+  const position = { 'log-length': length, 'log-committed': length, 'log-epoch': 1 };
+  res.writeHead(200, { 'content-type': type, ...position });
   res.flushHeaders();
   return res;
 }
@@ -56,9 +57,8 @@ describe('readAll()', () => {
       entries.map(({ message }) => message),
       ['m1', 'm2', 'm3', 'm4'],
     );
-    // The `fetch` of Node 24 keeps the question mark of an empty query.
-    assert.match(first.seen[0]?.url ?? '', /^\/messages\??$/);
-    assert.equal(last.seen[0]?.url, '/messages?from=3&limit=2&minSeq=4');
+    assert.equal(first.seen[0]?.url, '/messages?readConcern=linearizable');
+    assert.equal(last.seen[0]?.url, '/messages?from=3&limit=2&minSeq=4&readConcern=majority');
   });
 
   it('keeps the limit when a read with since is resumed', async (t) => {
@@ -95,7 +95,7 @@ describe('readAll()', () => {
       assert(node.seen.length < 9);
     }
     const { client } = await fakeNode(t, (res) => res.end('<html></html>'));
-    await assert.rejects(collected(client.readAll()), NoAnswerError);
+    await assert.rejects(collected(client.readAll({ waitMs: 0 })), NoAnswerError);
   });
 
   it('fails over from a node that stalls mid-response', async (t) => {
@@ -266,12 +266,13 @@ interface FakePosition {
  */
 async function nodeAt(t: TestContext, ...positions: [FakePosition, ...FakePosition[]]) {
   let headCount = 0;
-  return fakeNode(t, (res, { method, headers }) => {
+  return fakeNode(t, (res, { method, url, headers }) => {
+    if (url === '/health') return json(res, 200, { status: 'ok', length: 0, committed: 0 });
     const now = positions[Math.min(headCount, positions.length - 1)] as FakePosition;
     if (method === 'HEAD') headCount += 1;
     const { length, epoch = 1, logId = 'L' } = now;
     const log = length === 0 ? {} : { 'log-id': logId };
-    const position = { 'log-length': length, 'log-epoch': epoch, ...log };
+    const position = { 'log-length': length, 'log-committed': length, 'log-epoch': epoch, ...log };
     res.writeHead(200, { 'content-type': 'text/event-stream', ...position });
     if (method === 'HEAD') res.end();
     else {
@@ -282,7 +283,12 @@ async function nodeAt(t: TestContext, ...positions: [FakePosition, ...FakePositi
   });
 }
 
-const methodsOf = ({ seen }: FakeNode) => seen.map(({ method }) => method).join(' ');
+/** The methods of the node's requests for messages. */
+const methodsOf = ({ seen }: FakeNode) =>
+  seen
+    .filter(({ url }) => url !== '/health')
+    .map(({ method }) => method)
+    .join(' ');
 
 describe('an idle tail', () => {
   const tailCheckMs = 40;
@@ -306,7 +312,7 @@ describe('an idle tail', () => {
 
   it('leaves a node that hangs', async (t) => {
     const hung = await fakeNode(t, (res, { method }) => {
-      const position = { 'log-length': 2, 'log-epoch': 1, 'log-id': 'L' };
+      const position = { 'log-length': 2, 'log-committed': 2, 'log-epoch': 1, 'log-id': 'L' };
       if (method === 'HEAD') return;
       res.writeHead(200, { 'content-type': 'text/event-stream', ...position });
       res.write(event(1) + event(2));

@@ -7,6 +7,8 @@ import { PROBE_LINGER_MS } from '../../../../../src/lib/sdk/client/read/silence-
 
 const STEP_MS = 100;
 const HANGS_MS = 1e9;
+/** A linearizable read is hedged to any node, so it needs no such check. */
+const readConcern = 'local';
 
 /** The response of a node whose only message is its name. */
 function buildResponse(name: string, path: string, init: RequestInit): Response {
@@ -30,8 +32,9 @@ function buildResponse(name: string, path: string, init: RequestInit): Response 
 type Call = (client: ReplicatedLogClient, signal: AbortSignal) => Promise<unknown>;
 
 const CALLS = {
-  read: async (client, signal) => (await client.read({ signal })).messages[0],
-  readAll: async (client, signal) => (await client.readAll({ signal }).next()).value?.message,
+  read: async (client, signal) => (await client.read({ readConcern, signal })).messages[0],
+  readAll: async (client, signal) =>
+    (await client.readAll({ readConcern, signal }).next()).value?.message,
   tail: async (client, signal) => (await client.tail({ signal }).next()).value?.message,
   health: async (client, signal) => (await client.health(undefined, { signal })).nodeId,
 } satisfies Record<string, Call>;
@@ -103,7 +106,7 @@ describe('with a signal that is shorter than timeoutMs', () => {
 
   it('hedged gets do not move reads back to the hanging master', async (t) => {
     const call: Call = (client, signal) => {
-      client.get(1).catch(() => {});
+      client.get(1, { readConcern }).catch(() => {});
       return CALLS.read(client, signal);
     };
     const results = await setUp(t).run(20, { call, limitMs: 400 });
@@ -125,7 +128,7 @@ describe('with a signal that is shorter than timeoutMs', () => {
 
   const responses: Record<string, (client: ReplicatedLogClient) => Promise<unknown>> = {
     'an append': (client) => client.append('a'),
-    'a get': (client) => client.get(1),
+    'a get': (client) => client.get(1, { readConcern }),
   };
   for (const [name, send] of Object.entries(responses)) {
     it(`reads stay at a master that serves ${name} between its pauses`, async (t) => {

@@ -73,7 +73,7 @@ describe('a majority tail', () => {
     await client.append('1', { w: 'all' });
     for (const node of secondaries) await setFaults(node, { errorRate: 1 });
     await client.append('2', { w: 1 });
-    const { position: after } = await clientOf([master]).read();
+    const { position: after } = await clientOf([master]).read({ readConcern: 'local' });
     const checks = countChecks(t);
     const tail = new RecordedTail(t, client, { after, readConcern: 'majority' });
     await waitFor('three checks', () => checks() >= 6);

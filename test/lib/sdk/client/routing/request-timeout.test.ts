@@ -63,7 +63,7 @@ it('a call without retries is resent once after a 408', async (t) => {
     return null;
   });
   const client = clientOf([proxy]);
-  assert.deepEqual((await client.read()).messages, []);
+  assert.deepEqual((await client.read({ readConcern: 'local' })).messages, []);
   timeouts = 2;
-  await assert.rejects(client.read(), { status: 408 });
+  await assert.rejects(client.read({ readConcern: 'local' }), { status: 408 });
 });

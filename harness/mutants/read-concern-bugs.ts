@@ -1,0 +1,42 @@
+/** Bugs in the default read concerns of the JavaScript client. */
+import type { FeatureBugs } from './mutant.ts';
+
+export const READ_CONCERN_BUGS: FeatureBugs = {
+  'src/lib/sdk/client/options.ts': {
+    'read concern: a read is served by a node that lags': {
+      text: "minSeq > 0 ? 'majority' : 'linearizable'",
+      replacement: "'majority'",
+      guarantee: 'A read is linearizable by default',
+    },
+    'read concern: a read with minSeq is local': {
+      text: "minSeq > 0 ? 'majority'",
+      replacement: "minSeq > 0 ? 'local'",
+      guarantee: 'A read with `minSeq` has only committed entries by default',
+    },
+    'read concern: afterMyWrites weakens a read before any append': {
+      text: 'resolveConcern(options, required.minSeq)',
+      replacement: 'resolveConcern(options, afterMyWrites ? 1 : minSeq)',
+      guarantee: 'A read with no seq to wait for is linearizable by default',
+    },
+  },
+  'src/lib/sdk/client/client.ts': {
+    'read concern: get is local': {
+      text: 'resolveConcern(options)',
+      replacement: "resolveConcern({ readConcern: 'local', ...options })",
+      guarantee: '`get` is linearizable by default',
+    },
+  },
+  'src/lib/sdk/client/read/tail.ts': {
+    'read concern: a tail is local': {
+      text: "options.readConcern ?? 'majority'",
+      replacement: "options.readConcern ?? 'local'",
+      guarantee: 'A tail yields only committed entries by default',
+    },
+  },
+  'src/lib/sdk/client/read/tail-monitor.ts': {
+    'read concern: a tail that waits for a majority is silent': {
+      text: ', this.#checkCommits()',
+      guarantee: 'A tail reports entries that stay uncommitted',
+    },
+  },
+};
