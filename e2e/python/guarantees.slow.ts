@@ -33,8 +33,9 @@ async function startWithUncommitted(t: TestContext) {
 describe('decide in the Python client', { skip, concurrency: 2 }, () => {
   it('passes only committed entries to the decider', async (t) => {
     const master = await startWithUncommitted(t);
+    // The decider exits, because a None would wait for the commit of the second message.
     const program =
-      'Log(*nodes).decide(["x"], lambda entries: print([entry["message"] for entry in entries]))';
+      'Log(*nodes).decide(["x"], lambda all: sys.exit(print([entry["message"] for entry in all])))';
     assert.equal(await python(t, [master], program).succeeded(), "['committed']\n");
   });
 
@@ -98,7 +99,7 @@ describe('the reads of the Python client', { skip, concurrency: 2 }, () => {
     const master = await startWithUncommitted(t);
     const program = `
 log = Log(*nodes)
-for query in "last=1", "last=1&readConcern=majority":
+for query in "last=1&readConcern=local", "last=1&readConcern=majority":
     for tags in None, ["x"]:
         print(*log.read(query, tags=tags), next(log.follow(query=query, tags=tags))["message"])`;
     assert.equal(
@@ -206,21 +207,16 @@ Log(*nodes).consume("jobs", handle, stop=stop)`;
     assert.deepEqual(steps, [202, 503, 201, 'ack']);
   });
 
-  for (const [cause, setup] of Object.entries({
-    'WAIT_S is 0': 'module.WAIT_S = 0',
-    'its timeout has passed': 'result["timeout"] = 0',
-  })) {
-    it(`is committed before the ack although ${cause}`, async (t) => {
-      // Both settings leave 1 s for a response, which a busy machine may exceed.
-      const longTimeouts = `
+  it('is committed before the ack although its timeout has passed', async (t) => {
+    // That timeout leaves 1 s for a response, which a busy machine may exceed.
+    const setup = `
 import socket, time
+result["timeout"] = 0
 socket.socket.settimeout = lambda *_: None
 time.monotonic = lambda: 1.0`;
-      const responses = [respondPending, rejectWith(503, 'fenced'), accept];
-      const { steps } = await handleOne(t, responses, setup + longTimeouts);
-      assert.deepEqual(steps, [202, 503, 201, 'ack']);
-    });
-  }
+    const responses = [respondPending, rejectWith(503, 'fenced'), accept];
+    assert.deepEqual((await handleOne(t, responses, setup)).steps, [202, 503, 201, 'ack']);
+  });
 
   for (const [status, name] of [
     [403, 'forbidden'],

@@ -82,7 +82,7 @@ except OSError as error: print(error.code)`;
       await run.succeeded(),
       "[('a', 1), ('a', 2), ('b', 1), ('c', 1)] ['A', 'earlier', 'C']\n409\n",
     );
-    assert.match(run.errors, /consumer jobs: attempt 1 of message 1 failed: ValueError: not yet/);
+    assert.match(run.errors, /consumer jobs: attempt 1 of message 1 failed.*ValueError: not yet/s);
     const { backlog, inFlight } = await clientOf([master]).consumer('jobs');
     assert.deepEqual([backlog, inFlight], [0, 0]);
   });
@@ -311,7 +311,7 @@ signal.signal(signal.SIGALRM, give_up)
     await appending('Log(*nodes).append("a", timeout=1)', `TimeoutError: .*${address}`);
   });
 
-  it('returns a pending receipt or raises TimeoutError when the timeout passes', async (t) => {
+  it('raises TimeoutError for a pending append and for a read when the timeout passes', async (t) => {
     const { master } = await startDegraded(t);
     const run = python(
       t,
@@ -319,14 +319,18 @@ signal.signal(signal.SIGALRM, give_up)
       `
 log = Log(*nodes)
 while True:
-    try: receipt = log.append("a", key="k", w=3, timeout=1)
-    except TimeoutError: continue  # The machine is busy.
+    try: log.append("a", key="k", w=3, timeout=1)
+    except TimeoutError as error:
+        if "required nodes" not in str(error): continue  # The machine is busy.
+        print(error)
     break
-print(receipt["seq"], receipt["pending"])
 try: log.read("minSeq=9", timeout=1)
 except TimeoutError as error: print(error)`,
     );
-    assert.match(await run.succeeded(), /^1 \['s2'\]\nno response in time: http/);
+    assert.match(
+      await run.succeeded(),
+      /^only 2 of 3 required nodes stored message 1 in time; .*key='k'.*\nno response in time: http/,
+    );
   });
 
   it('uses its proxy argument and ignores the proxy environment variables', async (t) => {
@@ -420,14 +424,14 @@ for entry in log.follow():
   it('warns once after 3 s without a response, and keeps retrying', async (t) => {
     const port = await freePort();
     const run = python(t, [{ url: `http://127.0.0.1:${port}` }], APPEND);
-    const warning = new RegExp(`RuntimeWarning: .*http://127.0.0.1:${port}: .*refused`);
+    const warning = new RegExp(`still retrying: http://127.0.0.1:${port}: .*refused`);
     await waitFor('a warning', () => warning.test(run.errors));
     const other = python(t, [{ url: `http://127.0.0.1:${port}` }], 'next(Log(*nodes).follow())');
     await waitFor('a warning', () => warning.test(other.errors));
     await startMaster(t, [], { PORT: port });
     assert.equal(await run.succeeded(), '1\n');
-    assert.equal((await other.ended).errors.match(/Warning:/g)?.length, 1);
-    assert.equal(run.errors.match(/Warning:/g)?.length, 1);
+    assert.equal((await other.ended).errors.match(/still retrying/g)?.length, 1);
+    assert.equal(run.errors.match(/still retrying/g)?.length, 1);
   });
 
   it('warns about a node that accepts connections but hangs, and tries the next node', async (t) => {
@@ -435,7 +439,7 @@ for entry in log.follow():
     const master = await startRecovered(t, []);
     const run = python(t, [hanging, master], APPEND);
     assert.equal(await run.succeeded(), '1\n');
-    assert.match(run.errors, new RegExp(`Warning: .*${hanging.url}: timed out`));
+    assert.match(run.errors, new RegExp(`still retrying: ${hanging.url}: timed out`));
   });
 
   it('fails a read and a tail over from a hanging node after a short timeout', async (t) => {
@@ -445,7 +449,7 @@ for entry in log.follow():
     const run = python(
       t,
       [hanging, master],
-      'print(Log(*nodes).read(), Log(*nodes).read("last=1"), next(Log(*nodes).follow())["seq"])',
+      'print(Log(*nodes).read("readConcern=local"), Log(*nodes).read(), next(Log(*nodes).follow())["seq"])',
     );
     assert.equal(await run.succeeded(), "['a'] ['a'] 1\n");
     // The timeout of a request is 1 s more than its wait.
@@ -456,7 +460,7 @@ for entry in log.follow():
   it('warns once with the nodes that an append is waiting for', async (t) => {
     const { master, startSecond } = await startDegraded(t);
     const run = python(t, [master], APPEND);
-    await waitFor('a warning', () => /RuntimeWarning: .* waits for s2;/.test(run.errors));
+    await waitFor('a warning', () => /append waits for s2;/.test(run.errors));
     await startSecond();
     assert.equal(await run.succeeded(), '1\n');
     assert.equal(run.errors.match(/ waits for /g)?.length, 1);

@@ -56,7 +56,7 @@ describe('every way to write at majority', () => {
     assert.deepEqual(describeAll(await findFailedWrites(t, rows)), []);
   });
 
-  it('finds the false success of a program that ignores a pending receipt', {
+  it('finds the false success of a program that ignores a timeout', {
     skip: skipWithoutPython,
   }, async (t) => {
     const columns = CARELESS_ROW.columns.filter(({ name }) => name === 'timeout');

@@ -9,21 +9,38 @@ export const PYTHON_BUGS: FeatureBugs = {
       guarantee: "Python's `decide` appends only to the log that it has read",
     },
     'python: decide ignores w and key': {
-      text: '{**terms, **decision, "unless": unless}',
-      replacement: '{**decision, "unless": unless}',
+      text: '{**terms, **decided, "unless"',
+      replacement: '{**decided, "unless"',
       guarantee: "Python's `decide` appends once, with its `w` and `key`",
     },
     'python: a filtered tail drops its query': {
-      text: 'path = _path(query, tags)',
-      replacement: 'path = _path("" if tags else query, tags)',
+      text: '_add_concern(_path(query, tags), "majority")',
+      replacement: '_add_concern(_path("" if tags else query, tags), "majority")',
       guarantee: 'A Python read or tail has the read concern of its query',
+    },
+    'python: a read is at majority by default': {
+      text: 'if "minSeq" in given else "linearizable"',
+      replacement: 'if "minSeq" in given else "majority"',
+      guarantee: 'A Python read is linearizable by default',
+    },
+  },
+  'python/replicated_log/_history.py': {
+    'python: decide ignores a trim': {
+      text: 'if not self.allows_trim:',
+      replacement: 'if False:',
+      guarantee: "Python's `decide` rejects a trimmed log",
     },
   },
   'python/replicated_log/_appends.py': {
     'python: an append returns before w is met': {
-      text: 'status != 202 or',
-      replacement: 'status < 300 or',
+      text: 'if status != 202:',
+      replacement: 'if status < 300:',
       guarantee: 'A Python append waits for `w`, and its retries keep its key and conditions',
+    },
+    'python: an append returns at its timeout': {
+      text: 'raise TimeoutError(f"{stored} stored',
+      replacement: 'return receipt or TimeoutError(f"{stored} stored',
+      guarantee: 'A Python write that misses `w` within its timeout raises',
     },
     'python: a result is appended at w=1': {
       text: '{**terms, "w": "majority"}',
@@ -31,8 +48,8 @@ export const PYTHON_BUGS: FeatureBugs = {
       guarantee: 'The result of a Python handler is appended at `majority`',
     },
     'python: a pending result is acknowledged': {
-      text: 'attempts.wait_s == 0 and not is_result',
-      replacement: 'attempts.wait_s == 0',
+      text: 'attempts.end = float("inf")',
+      replacement: 'return receipt',
       guarantee: 'A Python worker acknowledges a message only after its result is committed',
     },
   },

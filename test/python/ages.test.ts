@@ -13,11 +13,10 @@ import { parseAge } from '../../src/lib/protocol/encoding/parse-time.ts';
 
 /** Only a backoff advances the clock, by a minute. */
 const PRELUDE = `
-import time, warnings
+import time
 from contextlib import suppress
 from datetime import timedelta
 from urllib.error import HTTPError
-warnings.simplefilter("ignore")
 clock = [1]
 time.monotonic = lambda: 60 * len(clock)
 time.sleep = clock.append
@@ -48,15 +47,15 @@ describe('an age in the Python client', { skip, concurrency: 4 }, () => {
   });
 
   for (const [call, query] of [
-    ['log.read("since=2h&until=1h")', 'since=7260.000s&until=3660.000s'],
+    ['log.read("since=2h&until=1h", timeout=600)', 'since=7260.000s&until=3660.000s'],
     ['next(log.follow(query="since=1 hour"))', 'since=3660.000s'],
     ['log.preview_consumer_replay("jobs", since="1 hour")', 'since=3660.000s'],
-    ['log.read("since=1798501552")', 'since=1798501552'],
+    ['log.read("since=1798501552", timeout=600)', 'since=1798501552'],
   ]) {
     it(`means the same time in a retry of ${call}`, async (t) => {
       const node = await fakeNode(t, inTurn(fail, rejectWith(400, 'bad-range')));
       await python(t, [node], `${PRELUDE}with suppress(HTTPError): ${call}`).succeeded();
-      assert.equal(node.seen[1]?.url.split('?')[1], query);
+      assert.equal(node.seen[1]?.url.split(/\?|&readConcern/)[1], query);
     });
   }
 

@@ -34,7 +34,6 @@ describe('an override of append in Python', { skip, concurrency: 2 }, () => {
   for (const [where, program] of Object.entries({
     'in a subclass': `consume(Encoding(*nodes), ${RESULT})`,
     'with concurrency': `consume(Encoding(*nodes), ${RESULT}, concurrency=2)`,
-    'with a result that has other fields': 'consume(Encoding(*nodes), {"message": "a", "id": 7})',
     'on the class': `Log.append = encode\nconsume(log, ${RESULT})`,
     'on the instance': `log.append = encode.__get__(log)\nconsume(log, ${RESULT})`,
     "by another client's method": `log.append = Log(*nodes).append\nconsume(log, ${RESULT})`,
