@@ -1,4 +1,4 @@
-/** Misspelled options throw, and other unknown options get one warning. So do values that no request can carry. */
+/** A call of the client throws for an option that it would ignore, before any request. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { fakeNode, rejectWith } from '../../../../harness/sdk/client/support.ts';
@@ -46,200 +46,95 @@ const CALLS: Record<Exclude<keyof ReplicatedLogClient, 'nodes' | 'lastWritten' |
   removeMember: (client, options) => client.removeMember('d', options),
 };
 
-const {
-  resetConsumer,
-  previewConsumerReset,
-  replayConsumer,
-  previewConsumerReplay,
-  retryMessages,
-  discardMessages,
-  setConsumerFilter,
-  ...LENIENT_CALLS
-} = CALLS;
-
-/** A client whose node rejects every request, which shows that a call has got past its options. */
+/** A client whose node rejects every request. */
 async function start(t: TestContext) {
   const { client, seen } = await fakeNode(t, rejectWith(400, 'bad-request'));
-  const warnings: string[] = [];
-  t.mock.method(process, 'emitWarning', (text: string) => {
-    if (text.includes('unknown option')) warnings.push(text.replace(/;.*/, ''));
-  });
-  const accepts = async (call: Call, options: object) => {
-    const before = seen.length;
-    await assert.rejects(call(client, options), (error) => !(error instanceof TypeError));
-    assert.ok(seen.length > before);
+  const assertThrows = async (call: Promise<unknown>, message: RegExp) => {
+    await assert.rejects(call, { name: 'TypeError', message });
+    assert.equal(seen.length, 0);
   };
-  return { client, seen, warnings, accepts };
+  return { client, assertThrows };
 }
 
-describe('a value of the wrong kind', () => {
-  const makeValue = () => 'k';
-
-  for (const method of ['append', 'decide', 'replayConsumer', 'previewConsumerReplay'] as const) {
-    it(`throws for a function as the key of ${method}, before any request`, async (t) => {
-      const { client, seen } = await start(t);
-      await assert.rejects(CALLS[method](client, { key: makeValue, signal: t.signal }), {
-        name: 'TypeError',
-        message: /got a function as its option 'key'/,
-      });
-      assert.equal(seen.length, 0);
-    });
-  }
-
-  it('throws for an array or a buffer as the key of an append', async (t) => {
-    const { client } = await start(t);
-    for (const key of [['k'], Buffer.from('k')])
-      await assert.rejects(CALLS.append(client, { key }), /key must be a string/);
-  });
-
-  it('warns once of a function as any other option, except a callback', async (t) => {
-    const { accepts } = await start(t);
-    const { mock } = t.mock.method(process, 'emitWarning', () => {});
-    for (const _ of [1, 2]) {
-      await accepts(CALLS.append, { expectedLength: makeValue, onSent: makeValue });
-      await accepts(CALLS.createConsumer, { orderBy: makeValue });
-    }
-    assert.deepEqual(
-      mock.calls.map(({ arguments: [text] }) => String(text).replace(/,.*/, '')),
-      [
-        "append() got a function as its option 'expectedLength'",
-        "createConsumer() got a function as its option 'orderBy'",
-      ],
+it('every call throws for an unknown option, and lists the known ones', async (t) => {
+  const { client, assertThrows } = await start(t);
+  for (const [method, call] of Object.entries(CALLS))
+    await assertThrows(
+      call(client, { label: 'a' }),
+      new RegExp(`^${method}\\(\\) has no option 'label'; its options are .*signal`),
     );
-  });
 });
 
-describe('unknown options', () => {
-  it('throw if they are misspelled, before any request is sent', async (t) => {
-    const { client, seen } = await start(t);
-    const cases = [
-      ...Object.keys(CALLS).map((method) => [method, 'singal', 'signal']),
-      ['append', 'unles', 'unless'],
-      ['append', 'keys', 'key'],
-      ['append', 'W', 'w'],
-      ['append', 'expected_length', 'expectedLength'],
-      ['read', 'form', 'from'],
-      ['tail', 'tag', 'tags'],
-      ['consume', 'tag', 'tags'],
-      ['consume', 'ackTimeout', 'ackTimeoutMs'],
-      ['createConsumer', 'holdRetension', 'holdRetention'],
-      ['resetConsumer', 'newKey', 'newKeys'],
-      ['retryDeadLetters', 'seq', 'seqs'],
-    ] as [keyof typeof CALLS, string, string][];
-    for (const [method, name, meant] of [...cases, ...cases]) {
-      const message = `${method}() has no option '${name}'; did you mean '${meant}'?`;
-      await assert.rejects(CALLS[method](client, { [name]: 1 }), new TypeError(message));
+it('the constructor throws for an unknown option', () => {
+  const options = { nodes: ['8080'], w: 2 };
+  assert.throws(() => new ReplicatedLogClient(options), /no option 'w'; its options are .*token/);
+});
+
+describe('a call throws for', () => {
+  const makeValue = () => 'k';
+  class WithGetter {
+    get idempotencyKey() {
+      return 'k';
     }
-    assert.equal(seen.length, 0);
-    const options = { nodes: ['8080'], tokn: 'secret' };
-    assert.throws(() => new ReplicatedLogClient(options), /did you mean 'token'/);
-  });
+  }
+  const append = (options: unknown) => (client: ReplicatedLogClient) =>
+    client.append('a', options as object);
+  const callWith =
+    (method: keyof typeof CALLS, ...args: unknown[]) =>
+    (client: ReplicatedLogClient): Promise<unknown> =>
+      Reflect.apply(client[method], client, args);
 
-  it('only get a warning if they resemble an option that 0.3.0 lacked', async (t) => {
-    const { accepts } = await start(t);
-    const { mock } = t.mock.method(process, 'emitWarning', () => {});
-    for (const [method, name, meant] of [
-      ['consume', 'handlerTimeout', 'handlerTimeoutMs'],
-      ['consume', 'delays', 'delayMs'],
-      ['consume', 'onWarnings', 'onWarning'],
-      ['createConsumer', 'retry_ms', 'retryMs'],
-      ['deadLetters', 'tag', 'tags'],
-      ['retryDeadLetters', 'tag', 'tags'],
-      ['trim', 'onHold', 'onHeld'],
-    ] as const) {
-      mock.resetCalls();
-      for (const _ of [1, 2]) await accepts(CALLS[method], { [name]: 1 });
-      assert.equal(mock.callCount(), 1);
-      assert.ok(
-        String(mock.calls[0]?.arguments[0]).includes(`'${name}'; did you mean '${meant}'?`),
-      );
-    }
-  });
+  for (const [name, call, message] of [
+    ['an option of another call', callWith('trim', 3, { tags: ['a'] }), /no option 'tags'/],
+    ['a name beside the real option', append({ tags: ['a'], tag: 'a' }), /no option 'tag'/],
+    ['an unknown option that is null', append({ other: null }), /no option 'other'/],
+    ['an inherited unknown option', append(Object.create({ other: 1 })), /no option 'other'/],
+    ['an unknown getter of a class', append(new WithGetter()), /no option 'idempotencyKey'/],
+    ['an unknown field of unless', append({ unless: { tag: ['a'] } }), /only 'tags' and 'after'/],
+    ['a string in place of the options', append('key-1'), /must be an object with .*key/],
+    ['tags in place of the options', append(['a']), /must be an object with .*tags/],
+    ['a signal in place of the options', append(AbortSignal.abort()), /must be an object/],
+    ['a function as its key', append({ key: makeValue }), /function as its option 'key'/],
+    [
+      'a function as a setting',
+      callWith('createConsumer', 'jobs', { orderBy: makeValue }),
+      /function as its option 'orderBy'/,
+    ],
+    ['an array as its key', append({ key: ['k'] }), /key must be a string/],
+    ['a buffer as its key', append({ key: Buffer.from('k') }), /key must be a string/],
+    [
+      'options after a decider',
+      callWith('decide', { tags: ['a'] }, () => null, { key: 'k' }),
+      /decide\(\) takes no options after its last argument; got { key }/,
+    ],
+    [
+      'options after a handler',
+      callWith('consume', 'jobs', {}, () => {}, { maxAttempts: 1 }),
+      /takes no options/,
+    ],
+    [
+      'options after the dead letters to retry',
+      callWith('retryDeadLetters', 'jobs', [1], { dryRun: true }),
+      /takes no options/,
+    ],
+    [
+      'an unknown option after a selection to retry',
+      callWith('retryMessages', 'jobs', {}, { dryRun: true }),
+      /no option 'dryRun'/,
+    ],
+    [
+      'a second filter',
+      callWith('setConsumerFilter', 'jobs', ['a'], { tags: ['b'] }),
+      /no option 'tags'/,
+    ],
+  ] as const)
+    it(name, async (t) => {
+      const { client, assertThrows } = await start(t);
+      await assertThrows(call(client), message);
+    });
+});
 
-  it('throw for a filter on trim', async (t) => {
-    const { client, seen } = await start(t);
-    for (const name of ['tags', 'tag', 'filter'])
-      await assert.rejects(CALLS.trim(client, { [name]: ['a'] }), /deletes all messages before/);
-    assert.equal(seen.length, 0);
-  });
-
-  it('always throw for a reset', async (t) => {
-    const { client, seen } = await start(t);
-    for (const call of [resetConsumer, previewConsumerReset])
-      for (const options of [
-        { tags: ['a'] },
-        { until: new Date() },
-        { dry_run: true },
-        { to: 5 },
-        { label: 'a' },
-      ])
-        await assert.rejects(
-          call(client, options),
-          /^TypeError.*previewConsumerReset\(\) only counts/,
-        );
-    assert.equal(seen.length, 0);
-  });
-
-  it('always throw for a replay, a retry, a discard and a new filter', async (t) => {
-    const { client, seen } = await start(t);
-    for (const call of [
-      replayConsumer,
-      previewConsumerReplay,
-      retryMessages,
-      discardMessages,
-      setConsumerFilter,
-    ])
-      for (const options of [{ dryRun: true }, { state: 'dead' }])
-        await assert.rejects(call(client, options), /^TypeError.*has no option/);
-    assert.equal(seen.length, 0);
-  });
-
-  it('otherwise get one warning for each method', async (t) => {
-    const { warnings, accepts } = await start(t);
-    const options = { nodes: ['8080'], label: 'a' };
-    for (const _ of [1, 2]) new ReplicatedLogClient(options);
-    for (const call of Object.values(LENIENT_CALLS))
-      for (const _ of [1, 2]) await accepts(call, { label: 'a' });
-    const methods = ['ReplicatedLogClient', ...Object.keys(LENIENT_CALLS)];
-    assert.deepEqual(
-      warnings,
-      methods.map((name) => `${name}() ignores the unknown option 'label'`),
-    );
-  });
-
-  it('do not throw for options of other methods, other words, or a name beside the real option', async (t) => {
-    const { warnings, accepts } = await start(t);
-    const shared = { w: 1, waitMs: 0, timeoutMs: 1, onRetry() {}, maxAttempts: 1, concurrency: 1 };
-    const own = { id: 1, x: 1, timeout: 1, onEvent() {}, flags: 1, maxSeq: 1 };
-    for (const call of Object.values(LENIENT_CALLS)) await accepts(call, { ...shared, ...own });
-    await accepts(CALLS.append, { tags: ['a'], tag: 'a' });
-    assert.equal(warnings.at(-1), "append() ignores the unknown option 'tag'");
-  });
-
-  it('that ask for a delay get a warning that names delayMs', async (t) => {
-    const { accepts } = await start(t);
-    const { mock } = t.mock.method(process, 'emitWarning', () => {});
-    await accepts(CALLS.append, { delayMs: 5 });
-    await accepts(CALLS.consume, { delay: 5 });
-    const [append, consume] = mock.calls.map((call) => String(call.arguments[0]));
-    assert.match(append ?? '', /set the consumer's delayMs, or throw a Snooze/);
-    assert.match(consume ?? '', /'delay'; did you mean 'delayMs'/);
-  });
-
-  it('are harmless if they are undefined or null', async (t) => {
-    const { warnings, accepts } = await start(t);
-    await accepts(CALLS.append, { unles: undefined, other: null });
-    await accepts(CALLS.trim, { tags: undefined });
-    assert.deepEqual(warnings, []);
-  });
-
-  it('get at most 100 warnings for a method, and still throw after that', async (t) => {
-    const { client, warnings, accepts } = await start(t);
-    await accepts(
-      CALLS.members,
-      Object.fromEntries(Array.from({ length: 200 }, (_, i) => [`field${i}`, 1])),
-    );
-    assert.ok(warnings.length > 0 && warnings.length <= 100);
-    await assert.rejects(CALLS.members(client, { signl: 1 }), TypeError);
-  });
+it('an unknown option that is undefined counts as omitted', async (t) => {
+  const { client } = await start(t);
+  await assert.rejects(CALLS.append(client, { other: undefined }), { status: 400 });
 });
