@@ -16,10 +16,11 @@ export interface State {
 }
 
 /** The constants and the schema of one process. Each run needs its own, because a wrong run modifies them. */
-function createConstants(mutates: boolean) {
+function createConstants(isReference: boolean) {
   const PLANS = { free: { seats: 1 }, pro: { seats: 10 } };
   const plan = z.enum(['free', 'pro']).nullable();
-  const toPlan = (code: 'free' | 'pro' | null) => PLANS[code ?? 'pro'];
+  // What a schema makes of a null is copied, so `evolve` cannot compare it with a constant.
+  const toPlan = (code: 'free' | 'pro' | null) => PLANS[code ?? 'free'];
   const schema = z.object({
     owner: z.string(),
     step: z.number(),
@@ -28,8 +29,8 @@ function createConstants(mutates: boolean) {
     plan: plan.transform(toPlan),
     plans: z.array(plan).transform((codes) => new Set(codes.map(toPlan))),
   });
-  /** Only an `evolve` that modifies its state must copy the constants that it stores. */
-  const copy = <Value>(value: Value) => (mutates ? structuredClone(value) : value);
+  /** Only the reference copies the constants that it stores. */
+  const copy = <Value>(value: Value) => (isReference ? structuredClone(value) : value);
   return {
     PLANS,
     schema,
@@ -122,7 +123,7 @@ export function generateScenario(seed: number, owners: readonly string[]) {
 
 /** The rules of an entity, as a process defines them at its start. */
 export function createProgram({ mutates }: Pick<Scenario, 'mutates'>) {
-  const constants = createConstants(mutates);
+  const constants = createConstants(false);
   const evolve = (state: State, event: Fields): State => {
     const step = selectStep(event);
     const own = mutates ? state : structuredClone(state);

@@ -1,4 +1,4 @@
-/** Random reducers that follow "Constants in a state" of docs/reference/entities.md. */
+/** Random reducers that store constants, and the defaults and transforms of a schema. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { isInDepth } from '../../harness/support/depth.ts';

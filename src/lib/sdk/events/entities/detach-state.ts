@@ -5,7 +5,7 @@
  *
  * Invariant: between two events, all objects of a state have the stamp of its last pass, and no other object has it.
  */
-import { type Fields, isObject, StateCopier } from './copy-state.ts';
+import { type Fields, isBuiltIn, isObject, StateCopier } from './copy-state.ts';
 import { ContentsStamp, PassStamp } from './stamps.ts';
 
 type Collection = Map<unknown, unknown> | Set<unknown>;
@@ -40,6 +40,7 @@ export class Detacher extends StateCopier {
   /** No copy can protect a constant from the call of `evolve` that stores it, so its next use must fail. */
   protected override copyObject(object: object): object {
     const copy = super.copyObject(object);
+    if (Object.isFrozen(object) && !isBuiltIn(copy)) return copy;
     const contents = listContents(object);
     if (isSameList(contents, ContentsStamp.addIfMissing(object, contents))) return copy;
     throw new TypeError(

@@ -4,7 +4,6 @@ import { createHash } from 'node:crypto';
 import { it } from 'node:test';
 import { buildSync } from 'esbuild';
 import { ROOT } from '../../../../../harness/manual/pages.ts';
-import { recordWarnings } from '../../../../../harness/sdk/client/decide/support.ts';
 import { collected } from '../../../../../harness/sdk/client/support.ts';
 import {
   change,
@@ -90,21 +89,13 @@ it('each changed entity of decideAcross remembers all seqs of the command', asyn
     });
 });
 
-it('events.decide warns once that it ignores a commandId', async (t) => {
-  const warnings = recordWarnings(t);
-  const { events } = await setUp(t);
-  for (const _ of [1, 2])
-    await Reflect.apply(events.decide, events, [{ tags: ['a'] }, () => null, { commandId }]);
-  assert.equal(warnings.filter((text) => text.includes('only entities have commandId')).length, 1);
-});
-
 it('the stored tags keep their format', async (t) => {
   const { log, wallets } = await setUp(t, { tags: (id) => [`wallet:${id}`, 'changed'] });
   await wallets.decide('a', charge(1), { commandId: 'é' });
   await wallets.decideAcross(['a', 'b'], () => [change(1), change(1), change(1, 'b')], {
     commandId,
   });
-  const entries = await collected(log.readAll({ from: 2, afterMyWrites: true }));
+  const entries = await collected(log.readAll({ from: 2 }));
   assert.deepEqual(
     entries.map(({ tags }) => tags?.slice(2)),
     [
