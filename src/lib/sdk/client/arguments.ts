@@ -65,20 +65,3 @@ export function rejectTrailingOptions(call: string, extra: unknown): void {
   const names = Object.keys(extra).join(', ');
   throw new TypeError(`${call}() takes no options after its last argument; got { ${names} }`);
 }
-
-/**
- * Accepts any kind of object, such as a module, and ignores options that are undefined.
- * @param description replaces the list of known options in the error message
- */
-export function rejectUnknownOptions(
-  call: string,
-  options: object,
-  known: readonly string[],
-  description?: string,
-): void {
-  for (const [name, value] of Object.entries(options)) {
-    if (value === undefined || known.includes(name)) continue;
-    const names = description ?? known.join(', ');
-    throw new TypeError(`${call}() has no option '${name}'; its options are ${names}`);
-  }
-}
