@@ -117,7 +117,7 @@ for (const [options, bounds] of [
 it('times out an attempt after 5 s by default', async (t) => {
   const fire = holdTimers(t, 5000);
   const { url, seen } = await fakeNode(t, () => {});
-  const entry = new ReplicatedLogClient({ nodes: [url] }).get(1);
+  const entry = new ReplicatedLogClient({ nodes: [url] }).get(1, { readConcern: 'local' });
   await waitFor('the request', () => seen.length > 0);
   assert.equal(fire(), 1);
   await assert.rejects(entry, { name: 'NoAnswerError' });

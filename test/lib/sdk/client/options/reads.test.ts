@@ -65,9 +65,10 @@ it('with a first node that lacks the last append', async (suite) => {
   await append(clientOf([master]), 1, 3);
   await setFaults(s1, { errorRate: 1 });
   const rows: [ReadOptions, number[]][] = [
-    [{}, [1]],
+    [{}, [1, 2]],
+    [{ readConcern: 'local' }, [1]],
     [{ minSeq: 2, waitMs: 0 }, [1, 2]],
-    [{ afterMyWrites: true, waitMs: 0 }, [1, 2]],
+    [{ afterMyWrites: true, readConcern: 'majority', waitMs: 0 }, [1, 2]],
     [{ readConcern: 'linearizable', waitMs: NEVER_MS }, [1, 2]],
   ];
   for (const [name, read] of Object.entries(READS))
@@ -92,24 +93,25 @@ it('with five messages, of which four are committed', async (suite) => {
   for (const seq of [3, 4]) await append(log, seq, 2);
   await setFaults(s1, { errorRate: 1 });
   await append(log, 5, 1);
+  const local = { readConcern: 'local' } as const;
   const ranges: [ReadOptions, number[]][] = [
-    [{}, [1, 2, 3, 4, 5]],
-    [{ from: 4 }, [4, 5]],
-    [{ last: 1 }, [5]],
-    [{ since: time }, [3, 4, 5]],
-    [{ until: time }, [1, 2]],
-    [{ before: 4 }, [1, 2, 3]],
-    [{ limit: 1 }, [1]],
-    [{ tags: ['order:2'] }, [2]],
+    [local, [1, 2, 3, 4, 5]],
+    [{ ...local, from: 4 }, [4, 5]],
+    [{ ...local, last: 1 }, [5]],
+    [{ ...local, since: time }, [3, 4, 5]],
+    [{ ...local, until: time }, [1, 2]],
+    [{ ...local, before: 4 }, [1, 2, 3]],
+    [{ ...local, limit: 1 }, [1]],
+    [{ ...local, tags: ['order:2'] }, [2]],
     [{ readConcern: 'majority' }, [1, 2, 3, 4]],
   ];
   const starts: [TailOptions, number][] = [
     [{}, 1],
     [{ from: 4 }, 4],
-    [{ last: 1 }, 5],
-    [{ last: 1, readConcern: 'majority' }, 4],
+    [{ ...local, last: 1 }, 5],
+    [{ last: 1 }, 4],
     [{ since: time }, 3],
-    [{ after: (await log.read({ limit: 3 })).position }, 4],
+    [{ after: (await log.read({ ...local, limit: 3 })).position }, 4],
     [{ tags: ['order:2'] }, 2],
   ];
 
@@ -130,8 +132,8 @@ it('with five messages, of which four are committed', async (suite) => {
           assert.equal(await readFirstSeq(tail(log, options)), seq);
         },
       );
-  await suite.test('get returns an uncommitted entry only without a readConcern', async () => {
-    assert.equal((await log.get(5)).seq, 5);
+  await suite.test('get returns an uncommitted entry only at local', async () => {
+    assert.equal((await log.get(5, local)).seq, 5);
     await assert.rejects(log.get(5, { readConcern: 'majority' }), { problem: 'not-found' });
   });
 });
