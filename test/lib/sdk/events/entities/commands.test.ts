@@ -73,7 +73,7 @@ describe('a command', () => {
     const { master, inSync } = await startWithLag(t, 'fixed', NEVER_MS, { DEFAULT_W: 1 });
     await setFaults(inSync, { delayMs: 300 });
     await openWallets(clientOf([master])).decide('a', () => change(1));
-    assert.equal((await clientOf([inSync]).read()).length, 1);
+    assert.equal((await clientOf([inSync]).read({ readConcern: 'local' })).length, 1);
   });
 
   it('throws and names the missing tag if an event matches none of its entities', async (t) => {
