@@ -8,19 +8,30 @@ import type { ReadConcern } from '../options.ts';
 export const LOCAL_HINT =
   "to read a node's own log, which may be stale or lose entries in a failover, pass readConcern: 'local'";
 
-/** How a node that is up rejects a linearizable read. A secondary of a fixed master sends `bad-request`. */
-const UNCONFIRMED = ['not-linearizable', 'bad-request', 'recovering', 'fenced', 'no-master'];
+/**
+ * How a node that is up rejects a linearizable read. A secondary of a fixed master sends `bad-request`,
+ * and a node that lags sends `not-caught-up` when `readAll` resumes there.
+ */
+const UNCONFIRMED = [
+  'not-linearizable',
+  'bad-request',
+  'recovering',
+  'fenced',
+  'no-master',
+  'not-caught-up',
+];
 
 /**
  * Returns the error of the read, with the hint if any node has rejected only the read concern.
  * @param errors the failure of each node
+ * @param concern the default read concern; null if the caller chose one
  */
 export function addLocalHint(
   error: unknown,
   errors: readonly unknown[],
-  concern: ReadConcern,
+  concern: ReadConcern | null,
 ): unknown {
-  if (!errors.some((failure) => rejectsConcern(failure, concern))) return error;
+  if (concern === null || !errors.some((failure) => rejectsConcern(failure, concern))) return error;
   // The error is built again, because an uncaught one prints its `stack`, which has the first message.
   if (error instanceof ProblemError) {
     const { status, problem, detail, fields, retryAfterMs } = error;

@@ -176,20 +176,23 @@ describe("the hint `readConcern: 'local'`", () => {
   }
 
   const uncommitted = rejectWith(503, 'not-caught-up', { length: 2, minSeq: 2, committed: 1 });
+  const lagging = rejectWith(503, 'not-caught-up', { length: 1, minSeq: 2, committed: 1 });
 
-  it('is in the error of a resumed readAll whose entries are uncommitted at the next node', async (t) => {
+  it('is in the error of a read whose minSeq is stored but uncommitted', async (t) => {
+    const { client } = await fakeNode(t, uncommitted);
+    await assert.rejects(client.read({ minSeq: 2 }), { problem: 'not-caught-up', message: HINT });
+  });
+
+  it('is in the error of a readAll that resumes at a node that lags', async (t) => {
     const breakOff: Handler = (res) =>
       res.writeHead(200, POSITION).write('{"seq":1,"message":"a"}\n', () => res.destroy());
-    const { client } = await fakeNode(t, inTurn(breakOff, uncommitted));
+    const { client } = await fakeNode(t, inTurn(breakOff, lagging));
     await assert.rejects(collected(client.readAll()), { problem: 'not-caught-up', message: HINT });
   });
 
   const WITHOUT_HINT: Record<string, [respond: Handler, options: ReadOptions]> = {
     'no node responds': [(res) => res.destroy(), {}],
-    'the node lacks the entry of minSeq': [
-      rejectWith(503, 'not-caught-up', { length: 1, minSeq: 2, committed: 1 }),
-      { minSeq: 2 },
-    ],
+    'the node lacks the entry of minSeq': [lagging, { minSeq: 2 }],
     'the range is invalid': [rejectWith(400, 'bad-range'), {}],
     'the log is damaged': [rejectWith(503, 'log-damaged'), {}],
     'the caller has chosen local': [uncommitted, { minSeq: 2, readConcern: 'local' }],
