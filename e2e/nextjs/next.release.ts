@@ -1,6 +1,6 @@
-/** The tarball in a production build of a Next.js application: next-app/. */
+/** The tarball in the Next.js applications of next-app/: two production builds, and `next dev`. */
 import assert from 'node:assert/strict';
-import { cpSync } from 'node:fs';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { packedTarball } from '../../harness/deploy/tarball.ts';
@@ -11,6 +11,7 @@ import { freePort } from '../../harness/support/nodes/port.ts';
 import { processes } from '../../harness/support/nodes/processes.ts';
 import { USER_ENV } from '../../harness/support/user-env.ts';
 import { waitFor } from '../../harness/support/wait.ts';
+import { ReplicatedLogClient } from '../../src/client.ts';
 
 const ENV = {
   ...USER_ENV,
@@ -21,6 +22,8 @@ const NEXT = [process.execPath, 'node_modules/.bin/next'];
 /** On a busy machine, the installation takes longer than the default timeout of a command. */
 const COMMAND_MS_MAX = 600_000;
 const BOOKED = { type: 'booked', seat: 'a1' };
+/** After an edit, the browser requests the page again with these headers. */
+const HOT_RELOAD = { rsc: '1', 'next-hmr-refresh': '1' };
 
 it('a Next.js application that has installed the tarball', async (suite) => {
   const project = newDirectory(suite);
@@ -32,16 +35,25 @@ it('a Next.js application that has installed the tarball', async (suite) => {
   await start(['npm', 'ci', ...NPM_OPTIONS]).succeeded();
   await start(['npm', 'install', '--no-save', ...NPM_OPTIONS, await packedTarball()]).succeeded();
   // No node runs during the build.
-  const build = start([...NEXT, 'build'], { LOG_URL: `http://127.0.0.1:${await freePort()}` });
-  await build.succeeded();
+  const build = async (app: string) =>
+    start([...NEXT, 'build', app], { LOG_URL: `http://127.0.0.1:${await freePort()}` }).succeeded();
+  await build('.');
 
   const master = await processes.startRecovered(suite, []);
-  const port = String(await freePort());
-  const server = start([...NEXT, 'start', '-H', '127.0.0.1', '-p', port], { LOG_URL: master.url });
-  await waitFor('Next.js to listen', () => server.output.includes('Ready'));
+  const serve = async (command: 'start' | 'dev', app: string) => {
+    const port = String(await freePort());
+    const line = [...NEXT, command, app, '-H', '127.0.0.1', '-p', port];
+    const server = start(line, { LOG_URL: master.url });
+    await waitFor('Next.js to listen', () => server.output.includes('Ready'));
+    const url = `http://127.0.0.1:${port}`;
+    const render = async (path: string, headers = {}) =>
+      (await fetch(url + path, { headers })).text();
+    return { server, url, render };
+  };
+  const { server, url, render } = await serve('start', '.');
   const call = async (path: string, body?: unknown) => {
     const request = body === undefined ? {} : { method: 'POST', body: JSON.stringify(body) };
-    const response = await fetch(`http://127.0.0.1:${port}${path}`, request);
+    const response = await fetch(url + path, request);
     assert.equal(response.status, 200, server.errors);
     return response.json();
   };
@@ -74,8 +86,6 @@ it('a Next.js application that has installed the tarball', async (suite) => {
     assert.deepEqual(await call('/edge', 7), { runtime: 'edge', messages: ['7'] });
   });
 
-  const render = async (path: string) => (await fetch(`http://127.0.0.1:${port}${path}`)).text();
-
   await suite.test('renders a page that loads an entity for each request', async () => {
     for (const count of [1, 2]) {
       await call('/likes', 'home');
@@ -94,4 +104,42 @@ it('a Next.js application that has installed the tarball', async (suite) => {
       assert.deepEqual(await call('/likes', 'new'), { state: 2, version: 2 });
     },
   );
+
+  await suite.test("reads the current log under fetchCache = 'force-cache'", async () => {
+    for (const count of [1, 2, 3]) {
+      await call('/likes', 'forced');
+      assert.equal(await call('/forced', 'forced'), count);
+    }
+  });
+
+  await suite.test('builds with cacheComponents, and renders for each request', async () => {
+    await build('cache-components');
+    const app = await serve('start', 'cache-components');
+    for (const count of [1, 2]) {
+      await call('/likes', 'cached');
+      const page = await app.render('/');
+      for (const result of [`load: ${count}`, `read: ${count}`, 'decide: null'])
+        assert.match(page, new RegExp(`<p>${result}</p>`));
+    }
+  });
+
+  await suite.test('gives a worker and a page the current state after a hot reload', async (t) => {
+    const dev = await serve('dev', 'hot-reload');
+    // `SIGKILL` would leave the server's child process running.
+    t.after(() => dev.server.child.kill() && dev.server.ended);
+    const log = new ReplicatedLogClient({ nodes: [master.url], signal: t.signal });
+    const listCounts = async () => (await log.read({ tags: ['counted'] })).messages;
+    const like = async (version: string, count: number) => {
+      await call('/likes', 'reloaded');
+      await waitFor('the job', async () => (await listCounts()).length === count);
+      assert.equal((await listCounts()).at(-1), `${version}: loaded ${count}, fetched ${count}`);
+      assert.match(await dev.render('/', HOT_RELOAD), new RegExp(`${version}: ${count} likes`));
+    };
+    assert.match(await dev.render('/'), /old: 0 likes/);
+    await like('old', 1);
+    const page = join(project, 'hot-reload/app/page.js');
+    writeFileSync(page, readFileSync(page, 'utf8').replace("'old'", "'new'"));
+    await waitFor('the reload', async () => /new: 1 likes/.test(await dev.render('/', HOT_RELOAD)));
+    for (const count of [2, 3]) await like('new', count);
+  });
 });

@@ -1,0 +1,2 @@
+/** The layout that pages require. */
+export { default } from '../../app/layout.js';
