@@ -138,11 +138,11 @@ describe('a reset and its preview', () => {
   it('reject an invalid position without a request', async (t) => {
     const { client, seen } = await fakeNode(t, (res) => res.destroy());
     const cases = [
-      ...[null, 1, 'end'].map((options) => [
+      ...[1, 'end'].map((options) => [
         options,
         /^TypeError: the options .* must be an object with from/,
       ]),
-      ...[undefined, {}, { from: 1, since: '1h' }].map((options) => [
+      ...[undefined, null, {}, { from: 1, since: '1h' }].map((options) => [
         options,
         /^TypeError: \w+\(\) needs either from or since/,
       ]),
