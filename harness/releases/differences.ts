@@ -93,6 +93,11 @@ export const DIFFERENCES: readonly Difference[] = [
     changelog: '`SILENCE_S`',
   },
   {
+    failures: failuresOf('python', { 'Log.__init__': 'lacks the parameter raise_on_timeout' }),
+    why: 'Without it, a timeout returned a receipt for a message that a failover could lose.',
+    changelog: '`raise_on_timeout`',
+  },
+  {
     failures: failuresOf('settings', {
       'RETAIN_MS=1': NO_UNIT,
       'RETAIN_MS=007': NO_UNIT,
