@@ -34,7 +34,7 @@ const PLACED = '{"type":"placed"}';
 type Read = (client: ReplicatedLogClient, options?: ReadOptions) => Promise<unknown>;
 
 /** Each call resolves with the first message. */
-const READS = {
+const READS: Record<string, Read> = {
   read: async (client, options) => (await client.read(options)).messages[0],
   readAll: async (client, options) => (await collected(client.readAll(options)))[0]?.message,
   get: async (client, options) => (await client.get(1, options)).message,
@@ -42,7 +42,7 @@ const READS = {
     const events = new EventLog(client, { placed: event() });
     return (await collected(events.readAll({ ...options, tags: ['placed'] })))[0]?.message;
   },
-} satisfies Record<string, Read>;
+};
 
 /** A fixed master whose secondary has received nothing of its only entry. */
 async function startUncommitted(t: TestContext) {
