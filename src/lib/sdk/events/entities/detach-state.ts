@@ -5,7 +5,8 @@
  *
  * Invariant: between two events, all objects of a state have the stamp of its last pass, and no other object has it.
  */
-import { type Fields, isBuiltIn, isObject, StateCopier } from './copy-state.ts';
+import { type Fields, isObject, isSameList } from '../../client/values.ts';
+import { isBuiltIn, StateCopier } from './copy-state.ts';
 import { ContentsStamp, PassStamp } from './stamps.ts';
 
 type Collection = Map<unknown, unknown> | Set<unknown>;
@@ -119,11 +120,4 @@ function listContents(object: object): unknown[] {
   const contents: unknown[] = [];
   for (const key in object) contents.push(key, (object as Fields)[key]);
   return contents;
-}
-
-function isSameList(a: readonly unknown[], b: readonly unknown[]): boolean {
-  if (a === b) return true;
-  if (a.length !== b.length) return false;
-  for (let at = 0; at < a.length; at += 1) if (!Object.is(a[at], b[at])) return false;
-  return true;
 }
