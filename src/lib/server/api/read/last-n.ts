@@ -23,6 +23,9 @@ const HEADERS_WAIT_MS = 3000;
 /** That delay at a node without a complete log, whose master may not have been started yet. */
 const INCOMPLETE_HEADERS_WAIT_MS = 1000;
 
+/** How long a tail waits for the commit of the entries that the node already has, in ms. */
+const COMMIT_WAIT_MS = 1000;
+
 /** After this long without a heartbeat or a frame, a node stops waiting for a master, in ms. */
 const MASTER_SILENCE_MS = 3000;
 
@@ -100,13 +103,19 @@ export async function findLastNStart(
 ): Promise<LastNStart | LateStart> {
   const { core } = port;
   const requestTime = Date.now();
+  const stored = core.length;
   const buildStart = (end: number) => ({
     first: Math.max(core.log.start, end - count + 1),
     epoch: end > core.length ? core.epoch : core.logEpoch,
   });
   const deadline = port.now() + (core.isComplete ? HEADERS_WAIT_MS : INCOMPLETE_HEADERS_WAIT_MS);
   const end = await findClusterEnd(port, context, concern, deadline, deadline);
-  if (typeof end === 'number') return buildStart(end);
+  if (typeof end === 'number') {
+    // A secondary learns of a commit after the client does, so its entries may be acknowledged already.
+    const commitDeadline = Math.min(deadline, port.now() + COMMIT_WAIT_MS);
+    if (end < stored) await awaitVisible(port, context.res, stored, commitDeadline, concern);
+    return buildStart(Math.max(end, Math.min(stored, visibleLengthFor(core, concern))));
+  }
   if (core.mayReadWithoutMaster) {
     // A restarted node does not know the commit index yet. Counting back from its own commit index
     // would replay the whole log.

@@ -56,6 +56,17 @@ describe('the start of a tail', () => {
     assert.deepEqual(one.messages, ['B', 'C', 'D', 'E', 'F']);
   });
 
+  it('follows the stored entries whose commit the node learns after the request', async (t) => {
+    const node = await serveSecondary(t);
+    node.feed(1, 1, ['A'], { epochs: [FIRST], committed: 1 });
+    node.feed(1, 2, ['B', 'C'], { committed: 1 });
+    const tail = follow(t, node, '', '?last=1&readConcern=majority');
+    await waitFor('the request', () => node.requestedPaths.length > 0);
+    node.feed(1, 4, ['D'], { committed: 4 });
+    await waitFor('the last message', () => tail.messages.includes('D'));
+    assert.deepEqual(tail.messages, ['C', 'D']);
+  });
+
   for (const query of ['?last=0', '?last=0&readConcern=majority']) {
     it(`is reset if a failover truncates entries that the node has not received, with ${query}`, async (t) => {
       const node = await serveSecondary(t);
