@@ -13,19 +13,9 @@ import {
   loadMessages,
   messageCache,
   readObstacle,
-  seqSince,
 } from '../../data/message-cache.js';
-import {
-  byId,
-  element,
-  inputById,
-  onSubmit,
-  setChildren,
-  setData,
-  setText,
-  smallButton,
-} from '../dom.js';
-import { addTimeZone, number } from '../format.js';
+import { byId, element, setChildren, setData, setText, smallButton } from '../dom.js';
+import { number } from '../format.js';
 import { onFragment, setFragment } from '../url-fragment.js';
 import { showHeaders } from './column-headers.js';
 import {
@@ -35,13 +25,13 @@ import {
   setFilter,
   startFilterBar,
 } from './filter-bar.js';
+import { startGoTo } from './go-to.js';
 import { Row, showMessage } from './row.js';
 import {
   activeSearch,
   emptySearchText,
   refreshSearch,
   setSearch,
-  showResult,
   startSearchBar,
 } from './search-bar.js';
 
@@ -213,23 +203,10 @@ function goToSeq(seq) {
   return rows.get(seqAt(index));
 }
 
-/** @param {string} text a seq or a time */
-async function goToSeqOrTime(text) {
+/** Shows a message among its neighbours in the whole log. @param {number} seq */
+function showInContext(seq) {
   showAll();
-  const typedSeq = /^[\d,]+$/.test(text) ? Number(text.replaceAll(',', '')) : Number.NaN;
-  // Ten or more digits are a Unix time, unless the log has that seq.
-  if (typedSeq < 1e9 || typedSeq <= (health?.length ?? 0)) {
-    goToSeq(typedSeq);
-    return showResult('');
-  }
-  try {
-    const seq = await seqSince(addTimeZone(text));
-    if (seq === null) return showResult(`No messages since ${text}.`);
-    goToSeq(seq);
-    showResult(`Seq ${number(seq)} is the first message since ${text}.`);
-  } catch (error) {
-    showResult(/** @type {Error} */ (error).message, 'bad');
-  }
+  goToSeq(seq);
 }
 
 /** Ends the search or the filter. */
@@ -271,10 +248,7 @@ function openRow({ target }) {
   // Selecting text does not count as a click.
   if (selection?.isCollapsed === false && selection.containsNode(row.root, true)) return;
   const { seq } = row;
-  const show = () => {
-    showAll();
-    goToSeq(seq);
-  };
+  const show = () => showInContext(seq);
   const more = listedRows() === null ? [] : [smallButton('Show in context', show)];
   showMessage(seq, ...more);
   requestTable();
@@ -297,7 +271,7 @@ export function startTable() {
     requestTable();
     byId('text').focus();
   });
-  onSubmit('go', () => goToSeqOrTime(inputById('place').value.trim()));
+  startGoTo(showAll, goToSeq);
   startSearchBar(requestTable);
   startFilterBar((keepInView) => {
     if (keepInView === undefined) requestTable();
