@@ -10,7 +10,7 @@ async function open(respond: () => { status: number; body: object }, kind = 'fix
   const fetch = async (url: string) => {
     requests.push(url.replace(HERE, ''));
     const { status, body } = respond();
-    return { status, ok: status < 400, json: async () => body };
+    return Response.json(body, { status });
   };
   const load = openPage({ cluster: kind }, { fetch });
   const [cluster, appends] = await Promise.all([load('data/cluster.js'), load('data/appends.js')]);
@@ -43,7 +43,12 @@ describe('an append tracked by the web UI', () => {
       receipt(2),
       /truncated by a new master: seq 3 is now a different message/,
     ],
-    ['fails if it no longer exists', 404, { title: 'There is no such message' }, /no such message/],
+    [
+      'fails if it no longer exists',
+      404,
+      { type: '/problems/not-found', title: 'There is no such message' },
+      /no such message/,
+    ],
   ];
   for (const [what, status, body, problem] of outcomes) {
     it(`${what} after a failover, with one check`, async () => {

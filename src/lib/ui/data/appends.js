@@ -132,7 +132,7 @@ async function send(tracked, waitS) {
     if (state === 'acked') recordLatency(tookMs);
     return duplicate;
   } catch (error) {
-    if (error instanceof ResponseError && !error.wasAppended) throw error;
+    if (error instanceof ResponseError && !error.mayBeAppended) throw error;
     const problem = error instanceof ResponseError ? error.message : 'no response';
     Object.assign(tracked, { state: 'unknown', problem });
     return false;

@@ -4,9 +4,20 @@
  */
 
 /** @import { Obstacle } from '../data/rights.js' */
-import { ResponseError } from '../data/api.js';
+/** @import { WriteFailure } from '../data/outcome.js' */
+import { ResponseError, tokenListeners } from '../data/api.js';
+import { isMaster, isWritable, reachesMaster } from '../data/cluster.js';
+import { attemptWrite } from '../data/outcome.js';
 import { needsToken } from '../data/setup.js';
-import { byId, setNote, smallButton } from './dom.js';
+import { byId, setData, setNote, smallButton } from './dom.js';
+
+/** How often a shown failure is compared with the current state, in ms. */
+const FAILURE_CHECK_MS = 200;
+
+let acceptedTokens = 0;
+tokenListeners.push((problem) => {
+  if (problem === null) acceptedTokens += 1;
+});
 
 /** Appends a button to the note if the token lacks a right. @param {Element} note @param {unknown} error */
 export function offerOtherToken(note, error) {
@@ -38,15 +49,49 @@ export function showObstacle(note, obstacle) {
 }
 
 /**
- * Runs a request, and reports its result or its failure in a note.
- * @param {HTMLElement} note @param {string} what the subject of "failed"
- * @param {() => Promise<string>} request resolves with the text to show
+ * Runs a write, and reports its outcome in a note.
+ * @param {HTMLElement} note @param {string} what the subject of "failed" and "is not confirmed"
+ * @param {() => Promise<string>} write resolves with the text to show
+ * @param {() => boolean} [isInEffect] whether the UI shows the state that the write asks for
  */
-export async function reportOutcome(note, what, request) {
-  try {
-    setNote(note, await request());
-  } catch (error) {
-    setNote(note, `${what} failed: ${/** @type {Error} */ (error).message}`, 'bad');
-    offerOtherToken(note, error);
+export async function reportOutcome(note, what, write, isInEffect) {
+  const outcome = await attemptWrite(write);
+  if (outcome.status === 'done') setNote(note, outcome.value);
+  else {
+    const verb = outcome.status === 'rejected' ? 'failed' : 'is not confirmed';
+    showWriteFailure(note, `${what} ${verb}: ${outcome.error.message}`, outcome, isInEffect);
   }
+  return outcome;
+}
+
+/**
+ * Shows a failure until the note changes, the write is seen to be in effect, or the cause of a
+ * rejection has ended.
+ * @param {HTMLElement} note @param {string} text @param {WriteFailure} failure
+ * @param {() => boolean} [isInEffect]
+ */
+export function showWriteFailure(note, text, { status, error }, isInEffect = () => false) {
+  const shown = document.createTextNode(text);
+  setData(note, 'kind', status === 'rejected' ? 'bad' : 'warn');
+  note.replaceChildren(shown);
+  offerOtherToken(note, error);
+  const hasCauseEnded = status === 'rejected' ? watchCause(error) : () => false;
+  const timer = setInterval(() => {
+    if (shown.isConnected && (isInEffect() || hasCauseEnded())) setNote(note, '');
+    if (!shown.isConnected) clearInterval(timer);
+  }, FAILURE_CHECK_MS);
+}
+
+/** Returns a function that reports whether the cause of a rejection has ended. @param {Error} error */
+function watchCause(error) {
+  const status = error instanceof ResponseError ? error.status : 0;
+  const tokensBefore = acceptedTokens;
+  if (status === 401 || status === 403) return () => acceptedTokens > tokensBefore;
+  const acceptsWrites = () => (isMaster() ? isWritable() : reachesMaster());
+  // The health report of an outage may arrive after the rejection.
+  let hasSeenOutage = !acceptsWrites();
+  return () => {
+    hasSeenOutage ||= !acceptsWrites();
+    return status >= 500 && hasSeenOutage && acceptsWrites();
+  };
 }

@@ -13,7 +13,7 @@ export function startToken() {
     if (problem === null) byId(byId('log').hidden ? 'consumer-title' : 'log-title').focus();
   });
   onSubmit('token-form', () => {
-    useToken(inputById('token').value);
+    useToken(inputById('token').value.trim());
     inputById('token').value = '';
   });
 }
