@@ -98,3 +98,70 @@ export function smallButton(text, onClick, label = '') {
   button.addEventListener('click', onClick);
   return button;
 }
+
+/** A second press within this time, in ms, is part of a double click. Most systems use 500. */
+const DOUBLE_CLICK_MS = 600;
+/** Pressing these twice is harmless, and may be intended. */
+const REPEATABLE_CONTROLS = '[aria-expanded], [data-repeatable]';
+
+/** The control that ignores presses now. @type {Element | null} */
+let heldControl = null;
+/** Returns the element that a second press would hit; null after that time. @type {(() => Element | null) | null} */
+let findSecondTarget = null;
+let holdTimer = 0;
+let holdFrame = 0;
+
+/** Marks the control that a second press would hit. It may change with each frame. */
+function updateHold() {
+  const found = findSecondTarget?.()?.closest('button, a, label');
+  const control = found && !found.matches(REPEATABLE_CONTROLS) ? found : null;
+  if (control !== heldControl) {
+    heldControl?.removeAttribute('aria-disabled');
+    control?.setAttribute('aria-disabled', 'true');
+    heldControl = control;
+  }
+  cancelAnimationFrame(holdFrame);
+  if (findSecondTarget !== null) holdFrame = requestAnimationFrame(updateHold);
+}
+
+/** @param {typeof findSecondTarget} findTarget null ends the hold */
+function setHold(findTarget) {
+  findSecondTarget = findTarget;
+  clearTimeout(holdTimer);
+  if (findTarget !== null) holdTimer = window.setTimeout(() => setHold(null), DOUBLE_CLICK_MS);
+  updateHold();
+}
+
+/** @param {MouseEvent} event */
+function guardClick(event) {
+  const target = /** @type {Element} */ (event.target);
+  updateHold();
+  if (heldControl?.contains(target)) {
+    event.preventDefault();
+    event.stopPropagation();
+  }
+  // A label passes its click on to its field, which is no second press.
+  else if (target.closest('label, input')) setHold(null);
+  // A click by a key has no position.
+  else if (event.detail === 0) setHold(() => document.activeElement);
+  else setHold(() => document.elementFromPoint(event.clientX, event.clientY));
+}
+
+/** @param {KeyboardEvent} event */
+function guardKey(event) {
+  const target = /** @type {Element} */ (event.target);
+  const isPress = ['Enter', ' '].includes(event.key) && target.matches('button, a');
+  if (!isPress) setHold(null);
+  else if (event.repeat && event.key === 'Enter') event.preventDefault();
+}
+
+/**
+ * Makes a double click, a double tap or a repeated Enter one action. A click can change its button,
+ * or move another one to its place. So the control under the pointer, or with the focus after a key,
+ * is briefly `aria-disabled` and ignores presses. Any other input ends this at once.
+ */
+export function guardDoubleClicks() {
+  addEventListener('click', guardClick, { capture: true });
+  addEventListener('keydown', guardKey, { capture: true });
+  addEventListener('input', () => setHold(null), { capture: true });
+}
