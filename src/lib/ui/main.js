@@ -11,8 +11,9 @@ import {
   nodeViews,
   onCluster,
 } from './data/cluster.js';
+import { nodeState } from './data/cluster-state.js';
 import { findEndpoint } from './data/endpoint.js';
-import { isStopped } from './data/faults.js';
+import { faultListeners, monitorFaults } from './data/faults.js';
 import { monitorHealth, switchEndpoint } from './data/health-monitor.js';
 import { takeSample } from './data/samples.js';
 import { hasFaultInjection, startedBy } from './data/setup.js';
@@ -21,7 +22,6 @@ import { throttled } from './data/throttle.js';
 import { openCharts } from './views/cluster/cluster-charts.js';
 import { showClusterStatus } from './views/cluster/cluster-status.js';
 import { startDiagram } from './views/cluster/diagram.js';
-import { pollFaults } from './views/cluster/faults.js';
 import { reportChanges } from './views/cluster/history.js';
 import { startSelfCheck } from './views/cluster/self-check.js';
 import { startStorageCard } from './views/cluster/storage-card.js';
@@ -75,7 +75,7 @@ function showStopHint() {
   );
   const id =
     (hasElections() && health?.role === 'master' ? health.nodeId : others.at(-1)?.id) ?? '';
-  const down = nodeViews().find(isStopped)?.id ?? '';
+  const down = nodeViews().find((node) => nodeState(node) === 'stopped')?.id ?? '';
   const key = `${id} ${down}`;
   const hint = byId('stop-how');
   if (hint.dataset.of === key) return;
@@ -115,9 +115,9 @@ startConsumerView();
 if (hasFaultInjection) {
   byId('try').hidden = false;
   onCluster(showStopHint);
-  setInterval(showStopHint, DISCOVERY_INTERVAL_MS);
   startSelfCheck();
-  pollFaults();
+  faultListeners.push(showClusterStatus, reportChanges, showStopHint);
+  monitorFaults();
 }
 byId('legend-open').addEventListener('click', () => {
   const { content } = /** @type {HTMLTemplateElement} */ (byId('legend'));

@@ -319,7 +319,7 @@ export function logStart() {
 
 /** The progress of the endpoint itself. @param {Health} now @returns {Progress} */
 export function localProgress({ length, held = 0 }) {
-  return { visible: length, overtaken: length, buffered: length + held, sent: length + held };
+  return { visible: length, overtaken: length, buffered: length, sent: length + held };
 }
 
 /** @param {SecondaryHealth} secondary @returns {Progress} */
@@ -328,7 +328,9 @@ export function toProgress(secondary) {
   const isReordering = reorderingNodes.has(id) && sent > length;
   // All later messages wait for the first missing one.
   const overtaken = isReordering ? length + 1 : length;
-  const buffered = secondary.held ? Math.min(bufferedEnds.get(id) ?? length, sent) : length;
+  // `held` also counts entries that wait for a delay or an fsync, so by itself it shows no gap.
+  const hasGap = isReordering && Boolean(secondary.held);
+  const buffered = hasGap ? Math.min(bufferedEnds.get(id) ?? length, sent) : length;
   return {
     visible: length,
     overtaken,

@@ -8,6 +8,8 @@ const LOOPBACK = /^(localhost|127\.[\d.]+|\[::1\])$/;
 
 /** Whether the serving node is a member of a cluster with elections. */
 export const isMember = setup.cluster === 'elected';
+/** Whether the serving node follows a fixed master. Its web UI lacks the master's settings. */
+export const isServedBySecondary = setup.cluster === 'secondary';
 export const needsToken = setup.token === 'needed';
 export const needsClusterToken = setup.clusterToken === 'needed';
 export const hasFaultInjection = setup.faults === 'on';
