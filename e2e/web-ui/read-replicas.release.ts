@@ -61,7 +61,7 @@ describe('the web UI during membership changes', { skip, concurrency: 2 }, () =>
       const panel = await page.openNode('r2');
       await panel.getByText('does not count toward w or the quorum').waitFor();
       await panel.getByRole('button', { name: 'Promote to member' }).click();
-      await panel.getByText('Not done: A member needs').waitFor();
+      await panel.getByText('“Promote to member” failed: A member needs').waitFor();
       await page.selectOption('#w', { label: 'w=1 master only' });
       await page.openNode('r1');
       await panel.getByRole('button', { name: 'Promote to member' }).click();

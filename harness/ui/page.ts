@@ -21,6 +21,8 @@ else
 interface Modules {
   'data/appends.js': typeof import('../../src/lib/ui/data/appends.js');
   'data/cluster.js': typeof import('../../src/lib/ui/data/cluster.js');
+  'data/cluster-state.js': typeof import('../../src/lib/ui/data/cluster-state.js');
+  'data/faults.js': typeof import('../../src/lib/ui/data/faults.js');
   'data/consumer-monitor.js': typeof import('../../src/lib/ui/data/consumer-monitor.js');
   'data/json-tokens.js': typeof import('../../src/lib/ui/data/json-tokens.js');
   'data/samples.js': typeof import('../../src/lib/ui/data/samples.js');

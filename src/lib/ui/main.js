@@ -1,6 +1,6 @@
 /** Entry point of the web UI: wires the modules together and starts them. */
 
-import { appendListeners, refreshAppends, trackedAppends } from './data/appends.js';
+import { refreshAppends, trackedAppends } from './data/appends.js';
 import {
   aliveAt,
   hasElections,
@@ -20,7 +20,7 @@ import { hasFaultInjection, startedBy } from './data/setup.js';
 import { startStreamsDetection } from './data/streams-log.js';
 import { throttled } from './data/throttle.js';
 import { openCharts } from './views/cluster/cluster-charts.js';
-import { showClusterStatus } from './views/cluster/cluster-status.js';
+import { showClusterStatus, startClusterStatus } from './views/cluster/cluster-status.js';
 import { startDiagram } from './views/cluster/diagram.js';
 import { reportChanges } from './views/cluster/history.js';
 import { startSelfCheck } from './views/cluster/self-check.js';
@@ -29,7 +29,7 @@ import { runInstructions } from './views/commands.js';
 import { startConsumerList } from './views/consumers/consumer-list.js';
 import { startConsumerView } from './views/consumers/consumer-view.js';
 import { openCurl } from './views/curl-panel.js';
-import { byId } from './views/dom.js';
+import { byId, guardDoubleClicks } from './views/dom.js';
 import { startOutbox } from './views/log/appends.js';
 import { startComposer } from './views/log/composer.js';
 import { startTable } from './views/log/table.js';
@@ -71,7 +71,7 @@ const discoverMaster = throttled(DISCOVERY_INTERVAL_MS, async () => {
 /** Shows how to stop a node to try out a failure, or how to restart a node that is down. */
 function showStopHint() {
   const others = nodeViews().filter(
-    (node) => node.peer && node.role === 'secondary' && !node.isUnreachable,
+    (node) => node.peer && node.role === 'secondary' && nodeState(node) === 'up',
   );
   const id =
     (hasElections() && health?.role === 'master' ? health.nodeId : others.at(-1)?.id) ?? '';
@@ -96,11 +96,10 @@ function showStopHint() {
 new ResizeObserver(() => {
   document.body.style.setProperty('--top', `${byId('mode').offsetHeight}px`);
 }).observe(byId('mode'));
+guardDoubleClicks();
 startToken();
 startPanel();
-onCluster(showClusterStatus);
-// The cluster status counts the waiting appends of this tab.
-appendListeners.push(showClusterStatus);
+startClusterStatus();
 startOutbox();
 startStreamsDetection();
 startTable();

@@ -41,7 +41,7 @@ describe('the cluster state in the web UI', () => {
     assert.deepEqual(page.localProgress(health), {
       visible: 5,
       overtaken: 5,
-      buffered: 7,
+      buffered: 5,
       sent: 7,
     });
   });
@@ -57,7 +57,7 @@ describe('the cluster state in the web UI', () => {
       const labels = [3, 4, 6].map(
         (seq) => page.STATE_LABELS[page.messageState(progress, seq, false)],
       );
-      assert.deepEqual(labels, ['visible', third, 'buffered']);
+      assert.deepEqual(labels, ['visible', third, 'in flight']);
     });
   }
 
@@ -72,7 +72,7 @@ describe('the cluster state in the web UI', () => {
       return [5, 6, 7, 8].map((seq) => page.messageState(progress, seq, false));
     };
     const ahead = { length: 5, sent: 8, held: 3 };
-    assert.deepEqual(states(ahead), ['visible', 'buffered', 'buffered', 'buffered']);
+    assert.deepEqual(states(ahead), ['visible', 'sent', 'sent', 'sent']);
     page.reorderingNodes.add('a');
     assert.deepEqual(states(ahead), ['visible', 'sent', 'buffered', 'buffered']);
     const all = ['visible', 'visible', 'visible', 'visible'];
@@ -113,6 +113,7 @@ describe('the cluster state in the web UI', () => {
   it('discards the buffer positions recorded under a previous master', async () => {
     const { page, hear: reportHealth } = await open('elected');
     const quorum = { required: 2, available: 2, nodes: 3 };
+    page.reorderingNodes.add('a');
     const asMaster = { ...LOG, nodeId: 'b', role: 'master', members: MEMBERS, quorum, waiting: 0 };
     const bufferedAsMaster = (secondary: object) => {
       const { secondaries } = reportHealth({

@@ -66,3 +66,9 @@ export function writeState() {
   const isLost = hasElections() ? quorumState() === 'lost' : master?.status === 'Unhealthy';
   return isLost ? 'unavailable' : 'unknown';
 }
+
+/** Whether there is no master, and an election may succeed. A partitioned endpoint cannot know. */
+export function mayElectMaster() {
+  if (health === null || !hasElections() || isMaster() || health.master !== null) return false;
+  return !isTakenDown(health.nodeId) && quorumState() !== 'lost';
+}

@@ -2,7 +2,7 @@
 
 /** @import { Health } from '../../data/responses.d.ts' */
 /** @import { Failover } from '../../data/cluster.js' */
-import { waitingAppendCount } from '../../data/appends.js';
+import { appendListeners, waitingAppendCount } from '../../data/appends.js';
 import {
   failover,
   hasElections,
@@ -12,10 +12,18 @@ import {
   knownQuorum,
   listPeers,
   nodeViews,
+  onCluster,
 } from '../../data/cluster.js';
+import {
+  isLosingQuorum,
+  listVoters,
+  mayElectMaster,
+  nodeState,
+  quorumState,
+} from '../../data/cluster-state.js';
 import { isTakenDown } from '../../data/faults.js';
-import { masterUrl } from '../../data/setup.js';
-import { byId, setData, setText } from '../dom.js';
+import { isServedBySecondary, masterUrl } from '../../data/setup.js';
+import { byId, element, setData, setText } from '../dom.js';
 import { counted, duration, explainError, listed, number } from '../format.js';
 import { explainFullMaster } from './storage-status.js';
 
@@ -51,15 +59,30 @@ export function failoverText({ from, to, gapMs, length, lengthBefore }) {
 }
 
 /**
- * Describes the nodes with this status, such as `Nodes s1 and s2 are down`; empty if there are
- * none.
- * @param {readonly {id: string, status: string}[]} nodes @param {string} status
- * @param {string} singular @param {string} plural
+ * Such as `Nodes s1 and s2 are down`; empty if there are no nodes.
+ * @param {string[]} ids @param {string} adjective
  */
-function describeNodes(nodes, status, singular, plural) {
-  const ids = nodes.filter((node) => node.status === status).map(({ id }) => id);
+function describeNodes(ids, adjective) {
   if (ids.length === 0) return '';
-  return ids.length === 1 ? `Node ${ids[0]} ${singular}` : `Nodes ${listed(ids)} ${plural}`;
+  return `${ids.length === 1 ? `Node ${ids[0]} is` : `Nodes ${listed(ids)} are`} ${adjective}`;
+}
+
+/** The secondaries that are down or slow. The master notices an outage only after some heartbeats. */
+function listAilingSecondaries() {
+  const ids = { down: /** @type {string[]} */ ([]), slow: /** @type {string[]} */ ([]) };
+  for (const node of nodeViews()) {
+    if (node.peer === null || node.role === 'reader') continue;
+    const isDown = ['taken-down', 'stopped'].includes(nodeState(node));
+    if (isDown || node.status === 'Unhealthy') ids.down.push(node.id);
+    else if (node.status === 'Suspected') ids.slow.push(node.id);
+  }
+  return ids;
+}
+
+/** @param {string} id @returns {ClusterStatus} */
+function takenDownMasterStatus(id) {
+  const detail = 'The other members get no heartbeats, and will elect a new master.';
+  return { mode: 'no-master', summary: `The master, ${id}, is taken down`, detail };
 }
 
 /** @returns {ClusterStatus} */
@@ -77,7 +100,7 @@ function disconnectedStatus() {
 /** The status while the endpoint is not the master. @param {Health} now @returns {ClusterStatus} */
 function nonMasterStatus({ role, master, members, quorum, reason, nodeId, logId, stale }) {
   const isReader = role === 'reader';
-  const down = describeNodes(nodeViews(), 'Unhealthy', 'is unreachable', 'are unreachable');
+  const stopped = listVoters('stopped');
   const summary = `Node ${nodeId} is a ${isReader ? 'read replica' : 'secondary'}`;
   const caveat =
     stale === undefined ? '' : ` Its data may be out of date: ${explainError(stale.reason)}.`;
@@ -95,32 +118,38 @@ function nonMasterStatus({ role, master, members, quorum, reason, nodeId, logId,
       const detail = `No master has replicated to it yet. ${hint}.${isReader ? caveat : ''}`;
       return { mode: 'no-master', summary: `Node ${nodeId} is waiting for a master`, detail };
     }
-    if (down !== '') {
+    if (stopped.length > 0) {
+      const down = describeNodes(stopped, 'unreachable');
       const detail = `Switched to node ${nodeId}, which has a replica of the log.${caveat}`;
       return { mode: 'read-only', summary: `${down} · writes unavailable`, detail };
     }
     if (stale !== undefined) return staleStatus;
-    const where =
-      masterUrl === '' ? ' (set MASTER_URL to show its address here)' : ` at ${masterUrl}`;
+    const where = masterUrl === '' ? ' (set MASTER_URL to link to its web UI here)' : '';
     const detail = `It replicates the master's log. Send appends to the master${where}.`;
     return { mode: 'secondary', summary, detail };
   }
-  const takenDown = members.map(({ id }) => id).filter(isTakenDown);
-  if (takenDown.length > members.length - quorum.required && takenDown.length > 0) {
-    const detail = `Taken down: ${listed(takenDown)}. An election needs ${quorum.required} of ${counted(members.length, 'member')}. Reads still work.`;
+  const takenDown = listVoters('taken-down');
+  const outages = [
+    takenDown.length === 0 ? '' : `Taken down: ${listed(takenDown)}. `,
+    stopped.length === 0 ? '' : `${describeNodes(stopped, 'unreachable')}. `,
+  ].join('');
+  const needs = `An election needs ${quorum.required} of ${counted(members.length, 'member')}.`;
+  if (quorumState() === 'lost') {
+    const detail = `${outages}${needs} There is no majority. Reads still work.`;
     return { mode: 'read-only', summary: 'No quorum · writes unavailable', detail };
   }
-  if (master === null) {
-    const hint = down === '' ? '' : `${down}. `;
+  if (mayElectMaster()) {
+    const election = quorumState() === 'reached' ? 'An election is in progress.' : needs;
     const last = reason === undefined || isReader ? '' : ` ${nodeId}: ${explainError(reason)}.`;
     const behind = stale === undefined ? '' : ` The data of node ${nodeId} may be out of date.`;
-    const detail = `${hint}An election is in progress. Appends wait for the new master.${last}${behind}`;
+    const detail = `${outages}${election} Appends wait for the new master.${last}${behind}`;
     return { mode: 'no-master', summary: 'No master', detail };
   }
-  if (isTakenDown(master.id)) {
-    const detail = 'The other members get no heartbeats, and will elect a new master.';
-    return { mode: 'no-master', summary: `The master, ${master.id}, is taken down`, detail };
+  if (master === null) {
+    const detail = 'It exchanges nothing with other nodes, so it does not know the master.';
+    return { mode: 'no-master', summary: `Node ${nodeId} is taken down`, detail };
   }
+  if (isTakenDown(master.id)) return takenDownMasterStatus(master.id);
   if (stale !== undefined) return staleStatus;
   const detail = `Node ${master.id} is the master. Node ${nodeId} forwards appends to it.`;
   return { mode: 'secondary', summary, detail };
@@ -128,20 +157,24 @@ function nonMasterStatus({ role, master, members, quorum, reason, nodeId, logId,
 
 /** The status of a master, apart from its storage. @param {Health} now @returns {ClusterStatus} */
 function masterStatus(now) {
-  const { quorum, secondaries, fenced, nodeId, reason } = now;
+  const { quorum, fenced, nodeId, reason } = now;
   const are = `${number(quorum.available)} ${quorum.available === 1 ? 'is' : 'are'}`;
   const quorumText = `The quorum is ${number(quorum.required)} of ${counted(quorum.nodes, 'node')}, and ${are} up.`;
   // To a partitioned master, all other nodes seem to be down.
-  const isPartitioned = now.partitionedUntil !== undefined;
-  const down = isPartitioned
-    ? `Node ${nodeId} is taken down`
-    : describeNodes(secondaries, 'Unhealthy', 'is down', 'are down');
+  const isPartitioned = isTakenDown(nodeId);
+  const ailing = listAilingSecondaries();
+  const down = isPartitioned ? `Node ${nodeId} is taken down` : describeNodes(ailing.down, 'down');
   if (fenced !== undefined) {
     const by = fenced.byEpoch === null ? '' : ` in epoch ${fenced.byEpoch}`;
     const detail = `A newer master was started${by}. Node ${nodeId} rejects all writes.`;
     return { mode: 'fenced', summary: `Node ${nodeId} is no longer the master`, detail };
   }
-  switch (now.status) {
+  if (isLosingQuorum()) {
+    if (hasElections() && quorumState() !== 'lost') return takenDownMasterStatus(nodeId);
+    const detail = 'The master will reject appends as soon as its heartbeats have failed.';
+    return { mode: 'degraded', summary: `${down} · losing the quorum`, detail };
+  }
+  switch (now.status === 'ok' && down !== '' ? 'degraded' : now.status) {
     case 'ok': {
       const peers = listPeers(now).map(({ id }) => id);
       const name = nodeId === 'master' ? 'the master' : `the master, ${nodeId}`;
@@ -154,11 +187,11 @@ function masterStatus(now) {
       return { mode: 'ok', summary, detail };
     }
     case 'degraded': {
-      const late = isPartitioned
-        ? ''
-        : describeNodes(secondaries, 'Suspected', 'is slow', 'are slow');
+      const late = isPartitioned ? '' : describeNodes(ailing.slow, 'slow');
       const summary = `${down}${down && late && ' · '}${late} · writes available`;
-      const detail = `${quorumText} Nodes catch up when they return.`;
+      // The master still counts a node that has only just gone down.
+      const isCounted = quorum.available + ailing.down.length > quorum.nodes;
+      const detail = `${isCounted ? '' : `${quorumText} `}Nodes catch up when they return.`;
       return { mode: 'degraded', summary, detail };
     }
     case 'recovering': {
@@ -203,7 +236,7 @@ export function clusterStatus() {
   // Room alone would not end any other mode, so that mode stays the headline.
   if (!['ok', 'degraded', 'secondary'].includes(status.mode))
     return { ...status, detail: `${status.detail} ${full.detail}` };
-  const down = describeNodes(health.secondaries, 'Unhealthy', 'is down.', 'are down.');
+  const down = describeNodes(listAilingSecondaries().down, 'down.');
   return { ...full, detail: `${full.detail} ${down}`.trim() };
 }
 
@@ -211,6 +244,16 @@ export function clusterStatus() {
 function lengthText({ logId, role, status, length }) {
   const isUnknown = logId === null || (role === 'master' && status === 'recovering');
   return isUnknown ? 'length unknown' : counted(length, 'message');
+}
+
+export function startClusterStatus() {
+  if (isServedBySecondary && masterUrl !== '') {
+    const link = element('a', { href: `${masterUrl}/` }, 'Open the web UI of the master');
+    byId('mode-why').append(' ', link);
+  }
+  onCluster(showClusterStatus);
+  // The status counts the waiting appends of this tab.
+  appendListeners.push(showClusterStatus);
 }
 
 export function showClusterStatus() {
@@ -222,7 +265,7 @@ export function showClusterStatus() {
     performance.now() - (failover?.at ?? Number.NEGATIVE_INFINITY) < FAILOVER_NOTICE_MS;
   const isRoutine = mode === 'ok' || mode === 'degraded';
   const notice = failover !== null && isRecent && isRoutine ? failoverText(failover) : '';
-  setText(byId('mode-why'), notice || detail);
+  setText(/** @type {Node} */ (byId('mode-why').firstChild), notice || detail);
   setData(byId('mode-why'), 'news', String(notice !== ''));
   setData(document.body, 'contact', isConnected ? 'live' : 'none');
   document.title = `${summary} – replicated log`;

@@ -11,8 +11,9 @@ import {
   isConnected,
   isLengthKnown,
   isMaster,
-  isWritable,
+  nodeViews,
 } from '../../data/cluster.js';
+import { mayElectMaster, nodeState, writeState } from '../../data/cluster-state.js';
 import { announce, byId, element } from '../dom.js';
 import { clock } from '../format.js';
 import { clusterStatus, failoverText } from './cluster-status.js';
@@ -20,7 +21,7 @@ import { clusterStatus, failoverText } from './cluster-status.js';
 const EVENTS_MAX = 50;
 
 /** Adds an event and announces it to screen readers. @param {string} text */
-export function addEvent(text) {
+function addEvent(text) {
   const time = element('time', 'muted', clock.format(new Date()));
   const list = byId('history');
   list.prepend(element('li', '', time, ' ', text));
@@ -37,16 +38,23 @@ export function addEvent(text) {
 /** @type {ClusterSnapshot | null} */
 let lastSnapshot = null;
 
-/** @param {Health} now @param {Map<string, string>} statuses */
-function takeSnapshot({ nodeId, master, members, readers }, statuses) {
+/** The nodes that were last known to be taken down. @type {Set<string>} */
+const takenDownIds = new Set();
+
+/**
+ * @param {Health} now @param {Map<string, string>} statuses
+ * @param {boolean} wasBlocked whether writes were last known to be unavailable
+ */
+function takeSnapshot({ nodeId, members, readers }, statuses, wasBlocked) {
+  const writes = writeState();
   return {
     nodeId,
     isConnected,
     statuses,
     failover,
     mode: clusterStatus().mode,
-    isWritable: isWritable(),
-    isMasterless: !isMaster() && master === null,
+    isBlocked: writes === 'unknown' ? wasBlocked : writes === 'unavailable',
+    isElecting: mayElectMaster(),
     members: members.map(({ id }) => id),
     readers: isMaster() ? readers.map(({ id }) => id) : null,
   };
@@ -72,13 +80,16 @@ export function reportChanges() {
   // Only the master reports the status of other nodes.
   const statuses = new Map(isMaster() ? [] : before?.statuses);
   for (const { id, status } of peers) statuses.set(id, status);
-  lastSnapshot = takeSnapshot(health, statuses);
+  lastSnapshot = takeSnapshot(health, statuses, before?.isBlocked ?? false);
   if (before === null) return addEvent('Monitoring started.');
   const hasSwitched = before.nodeId !== nodeId;
-  if (hasSwitched && !hasElections() && !isMaster()) {
+  // A secondary's web UI also switches to the master at load, when no connection was lost.
+  const wasUnreachable = !before.isConnected || (hasSwitched && before.isBlocked);
+  if (hasSwitched && !hasElections() && !isMaster())
     addEvent(`Switched to node ${nodeId}, which has a replica of the log.`);
-  } else if (hasSwitched ? !hasElections() : !before.isConnected)
+  else if (wasUnreachable && !(hasSwitched && hasElections()))
     addEvent(`Reconnected to node ${nodeId}.`);
+  reportPartitions();
   reportMembership(before, lastSnapshot, health);
   for (const peer of peers) {
     const last = before.statuses.get(peer.id);
@@ -86,16 +97,25 @@ export function reportChanges() {
   }
   if (hasElections()) reportMasterChange(before, lastSnapshot);
   else reportWritability(before, lastSnapshot, health);
-  reportFullStorage(before, lastSnapshot);
+  if (before.isBlocked && !lastSnapshot.isBlocked) addEvent('Writes are available again.');
+  const { mode } = lastSnapshot;
+  if (mode !== before.mode && (mode === 'full' || mode === 'replica-full'))
+    addEvent(`${clusterStatus().summary}.`);
 }
 
-/** @param {ClusterSnapshot} before @param {ClusterSnapshot} now */
-function reportFullStorage(before, { mode, isWritable }) {
-  if (mode === before.mode) return;
-  // `reportWritability` does this for a fixed master.
-  if (before.mode === 'full' && isWritable && hasElections())
-    addEvent('Writes are available again.');
-  if (mode === 'full' || mode === 'replica-full') addEvent(`${clusterStatus().summary}.`);
+/** Reports the start and the end of each partition, whether a click in this tab caused it or not. */
+function reportPartitions() {
+  for (const node of nodeViews()) {
+    const { id } = node;
+    const state = nodeState(node);
+    if (state === 'taken-down' && !takenDownIds.has(id)) {
+      takenDownIds.add(id);
+      addEvent(`Node ${id} is taken down: it exchanges nothing with other nodes.`);
+    }
+    if (state === 'up' && takenDownIds.delete(id))
+      addEvent(`Node ${id} is brought back: its partition has ended.`);
+    if (state === 'stopped') takenDownIds.delete(id);
+  }
 }
 
 /**
@@ -144,17 +164,18 @@ function statusChangeText({ id, status, lag }) {
 }
 
 /** Reports a failover, or the loss of the master. @param {ClusterSnapshot} before @param {ClusterSnapshot} now */
-function reportMasterChange(before, { failover, isMasterless }) {
+function reportMasterChange(before, { failover, isElecting, mode }) {
   if (failover !== null && failover !== before.failover) addEvent(failoverText(failover));
-  if (isMasterless && !before.isMasterless) addEvent('No master: an election is in progress.');
+  if (isElecting && !before.isElecting) addEvent('No master: an election is in progress.');
+  if (mode === 'read-only' && before.mode !== mode)
+    addEvent('Writes are unavailable: there is no majority. Reads still work.');
 }
 
 /**
- * Reports when writes become available or unavailable, with the cause.
+ * Reports why a fixed master's writes have become unavailable.
  * @param {ClusterSnapshot} before @param {ClusterSnapshot} now @param {Health} health
  */
-function reportWritability(before, { isWritable, mode, nodeId }, { quorum }) {
-  if (isWritable && !before.isWritable) addEvent('Writes are available again.');
+function reportWritability(before, { mode, nodeId }, { quorum }) {
   if (mode === before.mode) return;
   const up = `${quorum.available} ${quorum.available === 1 ? 'is' : 'are'}`;
   // Only the master knows how many nodes are up.

@@ -2,12 +2,12 @@
 
 /** @import { NodeView } from '../../data/cluster.js' */
 import { health, isConnected, isLengthKnown, isWritable } from '../../data/cluster.js';
+import { isLosingQuorum, nodeState } from '../../data/cluster-state.js';
 import {
   canSetFaults,
-  isStopped,
-  isTakenDown,
   partitionLeftMs,
   putFaults,
+  rereadFaults,
   TAKE_DOWN_MS,
 } from '../../data/faults.js';
 import { hasFaultInjection } from '../../data/setup.js';
@@ -15,7 +15,6 @@ import { byId, element, setData, setNote, setText, smallButton } from '../dom.js
 import { reportOutcome } from '../forbidden.js';
 import { counted, number } from '../format.js';
 import { getFaultPanel } from './faults.js';
-import { addEvent } from './history.js';
 import { openNode } from './node-panel.js';
 
 const ROLE_LABELS = {
@@ -29,10 +28,18 @@ const ROLE_LABELS = {
  * The status in words, and the status whose colour it has.
  * @param {NodeView} node @returns {[string, NodeView['status']]}
  */
-function cardStatus({ id, role, status, peer }) {
-  if (peer === null && id !== health?.nodeId && isTakenDown(id)) return ['down', 'Unhealthy'];
+function cardStatus(node) {
+  const { id, role, status, peer } = node;
+  // The master's heartbeats are the status of its peers. For other nodes, show their state.
+  if (peer === null) {
+    const state = nodeState(node);
+    if (state === 'taken-down') return ['taken down', 'Unhealthy'];
+    if (state === 'stopped') return ['Unhealthy', 'Unhealthy'];
+    if (state === 'up' && id !== health?.nodeId) return ['up', 'Healthy'];
+  }
   if (health === null || id !== health.nodeId || !isConnected) return [status, status];
   if (role !== 'master') return health.stale ? ['stale', 'Suspected'] : [status, status];
+  if (isLosingQuorum()) return ['losing the quorum', 'Suspected'];
   if (isWritable()) return ['writable', 'Healthy'];
   if (health.fenced !== undefined) return ['fenced', 'Unhealthy'];
   return health.status === 'recovering' ? ['recovering', 'Suspected'] : ['read-only', 'Unhealthy'];
@@ -51,6 +58,7 @@ function progressText({ id, role, progress: { visible, isLowerBound }, lastSeenA
 /** Only the master knows how many nodes are up. @param {NodeView} node */
 function quorumCardText({ id, role }) {
   if (health === null || role !== 'master' || id !== health.nodeId || !isConnected) return '';
+  if (isLosingQuorum()) return '';
   const { available, nodes, required } = health.quorum;
   return `${available} of ${nodes} up · quorum ${required}`;
 }
@@ -58,7 +66,7 @@ function quorumCardText({ id, role }) {
 /** @param {string} id */
 function outageText(id) {
   const leftS = Math.ceil(partitionLeftMs(id) / 1000);
-  return leftS === 0 ? 'taken down' : `back in ${number(leftS)} s`;
+  return leftS === 0 ? '' : `back in ${number(leftS)} s`;
 }
 
 export class NodeCard {
@@ -98,7 +106,8 @@ export class NodeCard {
   /** @param {NodeView} node */
   show(node) {
     this.#node = node;
-    const isDown = isTakenDown(node.id);
+    const state = nodeState(node);
+    const isDown = state === 'taken-down';
     const [statusText, status] = cardStatus(node);
     setData(this.root, 'status', status);
     setData(this.root, 'takenDown', String(isDown));
@@ -107,9 +116,9 @@ export class NodeCard {
     setText(this.#progress, progressText(node));
     setText(this.#quorum, quorumCardText(node));
     setText(this.#outage, isDown ? outageText(node.id) : '');
-    // Only a master's peers are polled, and a node may restart with other faults.
+    // Only a master's peers receive frames, and a node may restart with other faults.
     this.#faults.hidden = node.peer === null || node.isUnreachable || isDown;
-    const needsStart = isStopped(node);
+    const needsStart = state === 'stopped';
     const action = isDown || needsStart ? 'Bring back' : 'Take down';
     setText(this.#toggle, needsStart ? `${action}…` : action);
     this.#toggle.ariaLabel = `${action} ${node.id}`;
@@ -121,13 +130,23 @@ export class NodeCard {
     const note = byId('cluster-note');
     setNote(note, '');
     // The panel has the command that starts the node.
-    if (this.#node !== null && isStopped(this.#node)) return openNode(id);
+    if (this.#node !== null && nodeState(this.#node) === 'stopped') return openNode(id);
     const isDown = this.root.dataset.takenDown === 'true';
-    await reportOutcome(note, isDown ? `Bringing back ${id}` : `Taking down ${id}`, async () => {
+    const write = async () => {
       await putFaults(id, { partitionMs: isDown ? 0 : TAKE_DOWN_MS });
-      if (!isDown) addEvent(`Node ${id} is taken down: it exchanges nothing with other nodes.`);
       return '';
-    });
+    };
+    const what = isDown ? `Bringing back ${id}` : `Taking down ${id}`;
+    // Any new state replaces the failure: the write is in effect, or the node has stopped.
+    const currentState = () => this.#node && nodeState(this.#node);
+    const stateBefore = currentState();
+    await reportOutcome(
+      note,
+      what,
+      write,
+      () => ![stateBefore, 'unknown'].includes(currentState()),
+    );
+    rereadFaults(id);
     this.#onChange();
   }
 }

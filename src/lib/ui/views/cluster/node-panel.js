@@ -9,15 +9,19 @@ import {
   isConnected,
   isLengthKnown,
   isMaster,
-  isWritable,
   nodeViews,
 } from '../../data/cluster.js';
+import { nodeState, writeState } from '../../data/cluster-state.js';
 import { endpointUrl } from '../../data/endpoint.js';
-import { isStopped, isTakenDown } from '../../data/faults.js';
-import { hasFaultInjection, heartbeatOnTimeMs, needsClusterToken } from '../../data/setup.js';
+import {
+  hasFaultInjection,
+  heartbeatOnTimeMs,
+  isServedBySecondary,
+  needsClusterToken,
+} from '../../data/setup.js';
 import { copyableCommand, runInstructions, showCommands } from '../commands.js';
 import { element, setNote, setText, smallButton } from '../dom.js';
-import { offerOtherToken } from '../forbidden.js';
+import { reportOutcome } from '../forbidden.js';
 import { ago, counted, explainError, number, shortened, within } from '../format.js';
 import { openPanel } from '../panel.js';
 import { getFaultPanel } from './faults.js';
@@ -28,50 +32,59 @@ const memberPath = (id) => `/members/${encodeURIComponent(id)}`;
 
 /**
  * Admin operations on another node. Each applies to one role; `isApplicable` checks the node's
- * current state.
+ * current state, and `roleAfter` is its role once the operation is in effect.
  * @type
- *   {{label: string, role: 'secondary' | 'reader', isApplicable: (node: NodeView) => boolean, request: (id: string) => {method: string, path: string, body?: object}}[]}
+ *   {{label: string, role: 'secondary' | 'reader', roleAfter: NodeView['role'], isApplicable: (node: NodeView) => boolean, request: (id: string) => {method: string, path: string, body?: object}}[]}
  */
 const OPERATIONS = [
   {
     label: 'Transfer leadership',
     role: 'secondary',
+    roleAfter: 'master',
     isApplicable: ({ status, peer }) => status === 'Healthy' && peer?.complete === true,
     request: (id) => ({ method: 'POST', path: '/handover', body: { to: id } }),
   },
   {
     label: 'Remove member',
     role: 'secondary',
+    roleAfter: 'reader',
     isApplicable: () => true,
     request: (id) => ({ method: 'DELETE', path: memberPath(id) }),
   },
   {
     label: 'Promote to member',
     role: 'reader',
+    roleAfter: 'secondary',
     isApplicable: ({ status }) => status === 'Healthy',
     request: (id) => ({ method: 'PUT', path: memberPath(id) }),
   },
 ];
 
+/** @type {Record<ReturnType<typeof nodeState>, string>} */
+const UNREPORTED_STATES = {
+  up: 'The node runs, but no master reports it as Healthy.',
+  'taken-down': 'Taken down: it runs, but exchanges nothing with other nodes.',
+  stopped: 'The node is down.',
+  unknown: 'Its current status is unknown.',
+};
+
 /** Describes the state of a node. @param {NodeView} node */
-function nodeStateText({ role, status, progress, isUnreachable, lastSeenAt, peer, id }) {
+function nodeStateText(node) {
+  const { role, status, progress, isUnreachable, lastSeenAt, peer, id } = node;
+  const state = nodeState(node);
   const length = health?.length ?? 0;
   const sentences = [];
   const { visible, overtaken, buffered, sent } = progress;
-  if (isTakenDown(id))
-    sentences.push('Taken down: it runs, but exchanges nothing with other nodes.');
   if (isUnreachable || progress.isLowerBound) {
-    if (!isTakenDown(id))
-      sentences.push(
-        status === 'Unhealthy' ? 'The node is down.' : 'Its current status is unknown.',
-      );
+    const isUnexplained = state === 'unknown' && status === 'Unhealthy';
+    sentences.push(UNREPORTED_STATES[isUnexplained ? 'stopped' : state]);
     sentences.push(
       lastSeenAt === null
         ? 'Never seen, so its length and lag are unknown.'
         : `Last seen ${ago(performance.now() - lastSeenAt)}, with ${counted(visible, 'message')}.`,
     );
   } else {
-    sentences.push(roleText(role, status));
+    sentences.push(state === 'taken-down' ? UNREPORTED_STATES[state] : roleText(role, status));
     if (isLengthKnown())
       sentences.push(`${number(visible)} of ${number(length)} messages visible.`);
     else if (id === health?.nodeId && health.logId === null) sentences.push('It has no log yet.');
@@ -96,7 +109,8 @@ function nodeStateText({ role, status, progress, isUnreachable, lastSeenAt, peer
 
 /** @param {NodeView['role']} role @param {NodeView['status']} status */
 function roleText(role, status) {
-  if (role === 'master') return `Master: writes are ${isWritable() ? 'available' : 'unavailable'}.`;
+  if (role === 'master')
+    return writeState() === 'unknown' ? 'Master.' : `Master: writes are ${writeState()}.`;
   if (role === 'reader')
     return 'Read replica: it receives the log, but does not count toward w or the quorum.';
   return status === 'Suspected'
@@ -138,17 +152,20 @@ function operations(id) {
   const note = element('p', { class: 'note', role: 'status' });
   let isBusy = false;
   /** @param {typeof OPERATIONS[number]} operation */
-  const operate = async ({ label, request }) => {
+  const operate = async ({ label, roleAfter, request }) => {
     isBusy = true;
     setNote(note, `${label}: in progress.`);
-    try {
+    const write = async () => {
       const { path, ...options } = request(id);
       const { status } = await callApi(path, options);
-      setText(note, status === 202 ? 'Written, but not yet committed by a majority.' : 'Done.');
-    } catch (error) {
-      setNote(note, `Not done: ${/** @type {Error} */ (error).message}`, 'bad');
-      offerOtherToken(note, error);
-    }
+      return status === 202 ? 'Written, but not yet committed by a majority.' : 'Done.';
+    };
+    const isInEffect = () => {
+      const node = nodeViews().find((each) => each.id === id);
+      // A member that was removed may not return as a read replica.
+      return isMaster() && (node?.role ?? 'reader') === roleAfter;
+    };
+    await reportOutcome(note, `“${label}”`, write, isInEffect);
     isBusy = false;
   };
   const buttons = OPERATIONS.map((operation) =>
@@ -200,8 +217,9 @@ export function openNode(id) {
   link.hidden = url === '';
   const commands = element('div', 'commands');
   const { root, refresh } = operations(id);
-  const hint =
-    'Start the nodes with FAULT_INJECTION=true, including the master, to inject delays and errors here.';
+  const hint = isServedBySecondary
+    ? 'Only the web UI of the master shows faults, and takes nodes down or brings them back.'
+    : 'Start the nodes with FAULT_INJECTION=true, including the master, to inject delays and errors here.';
   const faults = element('div', '', hasFaultInjection ? getFaultPanel(id).open() : hint);
   openPanel(id, [state, deliveries, run, root, faults, commands, link], () => {
     const node = currentNode();
@@ -212,7 +230,7 @@ export function openNode(id) {
     if (node === undefined) return setText(state, `Node ${id} is no longer in the cluster.`);
     setText(state, nodeStateText(node));
     setText(deliveries, deliveriesText(node.peer));
-    const verb = isStopped(node) ? 'start' : 'stop';
+    const verb = nodeState(node) === 'stopped' ? 'start' : 'stop';
     if (run.dataset.verb !== verb) {
       run.replaceChildren(
         `To ${verb} this node: `,
