@@ -90,7 +90,7 @@ describe('the cluster status in the web UI', { skip, concurrency: 2 }, () => {
       return route.fulfill({
         status: 400,
         headers: { [MOCKED]: 'true' },
-        json: { title: 'Rejected' },
+        json: { type: '/problems/invalid-request', title: 'Rejected' },
       });
     });
     await put(`${master.url}/secondaries/s2/faults`, { delayMs: 1000 });
