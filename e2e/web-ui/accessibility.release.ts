@@ -38,13 +38,14 @@ describe('web UI accessibility', { skip, concurrency: 2 }, () => {
       // Longer than axe takes on a busy machine.
       await put(`${master.url}/secondaries/s2/faults`, { delayMs: 600_000 }, auth);
       await mustAppend(master, { messages: MESSAGES, w: 2 }, auth);
-      await page.untilStates('300', 'visible', 'visible', 'buffered');
+      await page.untilStates('300', 'visible', 'visible', 'sent');
       await page.compose('waiting', 'all');
       await page.openNode('s2');
       await page.locator('#delayMs-s2:enabled').waitFor();
       await assertAccessible(page, 'lagging secondary with its fault panel open');
       // On a phone the panel covers the controls below it.
       await page.click('#panel-close');
+      await put(`${master.url}/secondaries/s2/faults`, { delayMs: 0 }, auth);
       await page.click('#self-check-start');
       await page.locator('.step[data-state="running"]').waitFor();
       await assertAccessible(page, 'self-check running');

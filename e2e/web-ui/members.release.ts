@@ -106,19 +106,17 @@ describe('the web UI with elections', { skip, concurrency: 2 }, () => {
       assert.doesNotMatch(await page.content(), /a-token-of-nodes/);
       for (const { id } of [one, two]) {
         await page.openNode(id);
-        await panel.getByRole('slider', { name: `Delay, ${id}` }).fill('10000');
-        await panel.locator('.slider', { hasText: '10 s' }).waitFor();
+        await panel.getByRole('slider', { name: `Delay, ${id}` }).fill('8000');
+        await panel.locator('.slider', { hasText: '8 s' }).waitFor();
         await waitFor('the delay to be set', async () => {
           const { body } = await request(`${master.url}/secondaries/${id}/faults`);
-          return body.delayMs === 10_000;
+          return body.delayMs === 8000;
         });
         // The slider ends at a delay that a busy machine could outlast.
         await put(`${master.url}/secondaries/${id}/faults`, { delayMs: NEVER_MS });
       }
       await mustAppend(master, { message: 'm3', w: 1 });
-      const states = members.nodes.map((member) =>
-        member === master ? 'uncommitted' : 'buffered',
-      );
+      const states = members.nodes.map((member) => (member === master ? 'uncommitted' : 'sent'));
       await page.untilStates('m3', ...states);
       await page.untilStates('m2', ...EVERYWHERE);
       await page.untilStatus('2 committed');

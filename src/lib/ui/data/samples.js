@@ -40,9 +40,10 @@ export function takeSample() {
     length !== undefined && last?.length !== undefined && length >= last.length
       ? (1000 * (length - last.length)) / (atMs - last.atMs)
       : undefined;
-  // The lag in `/health` is the whole log until a new master has the node's first ack.
+  // The lag in `/health` is the whole log until a new master has the node's first ack, so this uses
+  // the last known length. A node that is down keeps that length.
   const reported = nodeViews().filter(
-    ({ peer, isUnreachable }) => isKnown && !isUnreachable && peer && peer.lastSeenMsAgo !== null,
+    ({ peer, progress }) => isKnown && peer !== null && !progress.isLowerBound,
   );
   const lags = Object.fromEntries(
     reported.map(({ id, progress }) => [id, Math.max(0, (length ?? 0) - progress.visible)]),

@@ -1,12 +1,16 @@
 /** Fault injection controls for a secondary. The master forwards the settings to it. */
 
 /** @import { Faults } from '../../data/responses.d.ts' */
-import { isAuthorized, ResponseError } from '../../data/api.js';
-import { nodeViews, reorderingNodes } from '../../data/cluster.js';
-import { getFaults, isTakenDown, putFaults } from '../../data/faults.js';
-import { sleep, throttled } from '../../data/throttle.js';
+import { nodeViews } from '../../data/cluster.js';
+import { nodeState } from '../../data/cluster-state.js';
+import { faultListeners, faultReport, putFaults, rereadFaults } from '../../data/faults.js';
+import { attemptWrite } from '../../data/outcome.js';
+import { throttled } from '../../data/throttle.js';
 import { element, setNote, setText, smallButton } from '../dom.js';
-import { offerOtherToken } from '../forbidden.js';
+import { showWriteFailure } from '../forbidden.js';
+
+/** Below the default `REPLICATION_TIMEOUT_MS` of 10 s, at which a delayed delivery fails. */
+const DELAY_SLIDER_MS_MAX = 8000;
 
 const RATE = {
   max: 1,
@@ -26,9 +30,9 @@ const FAULT_SLIDERS = [
     name: 'delayMs',
     label: 'Delay',
     short: 'delay',
-    max: 10_000,
+    max: DELAY_SLIDER_MS_MAX,
     step: 100,
-    presets: [0, 1000, 5000, 10_000],
+    presets: [0, 1000, 5000, DELAY_SLIDER_MS_MAX],
     format: (ms) => (ms === 0 ? 'none' : `${ms / 1000} s`),
   },
   { name: 'errorRate', label: 'Error before applying', short: 'errors', ...RATE },
@@ -39,13 +43,9 @@ const NO_FAULTS = { delayMs: 0, errorRate: 0, errorAfterApplyRate: 0 };
 /** How long the gap stays visible when messages are reordered, in ms. */
 const REORDER_DELAY_MS = 5000;
 
-/** How often the faults are polled, in ms. Other clients may change them too. */
-const FAULTS_POLL_MS = 2000;
-/** How often the nodes are checked for a due poll, in ms. */
-const FAULTS_TICK_MS = 500;
-
 /** @type {Map<string, FaultPanel>} */
 const faultPanels = new Map();
+faultListeners.push((id) => getFaultPanel(id).refresh());
 
 /** Returns the node's panel, which is refreshed even while it is closed. @param {string} id */
 export function getFaultPanel(id) {
@@ -54,18 +54,13 @@ export function getFaultPanel(id) {
   return panel;
 }
 
-/**
- * Polls the nodes that the master reports on, and those that are taken down. It polls one at a time,
- * so that hung nodes cannot use up the browser's six connections.
- */
-export async function pollFaults() {
-  for (;;) {
-    for (const { id, status, peer } of nodeViews()) {
-      const isWatched = status !== 'unknown' && (peer !== null || isTakenDown(id));
-      if (isWatched && isAuthorized() && !document.hidden) await getFaultPanel(id).refresh(status);
-    }
-    await sleep(FAULTS_TICK_MS);
-  }
+/** The delay, errors and reordering in one line; empty if there are none. @param {Faults | null} faults */
+export function describeFaults(faults) {
+  if (faults === null) return '';
+  const active = FAULT_SLIDERS.filter(({ name }) => faults[name] > 0);
+  const parts = active.map(({ name, short, format }) => `${short} ${format(faults[name])}`);
+  if (faults.reorder) parts.push('out of order');
+  return parts.map((part) => part.replaceAll(' ', '\u00a0')).join(', ');
 }
 
 class FaultPanel {
@@ -78,18 +73,11 @@ class FaultPanel {
   #faults = NO_FAULTS;
   /** One function per control, which syncs it with `#faults`. @type {(() => void)[]} */
   #controls = [];
-  /** Counts the user's changes, to detect stale responses. */
-  #changes = 0;
+  /** The number of changes in flight. */
+  #sending = 0;
   /** Changes not yet sent. @type {Partial<Faults>} */
   #unsent = {};
   #send = throttled(200, () => this.#flush());
-  /**
-   * The time of the next poll. Infinity while a change is in flight, if the secondary has no
-   * fault injection, or if it is down and has not responded.
-   */
-  #readAt = 0;
-  /** The node's status at the last refresh. A new status is a reason to poll. */
-  #status = '';
 
   /** @param {string} id */
   constructor(id) {
@@ -102,59 +90,42 @@ class FaultPanel {
     for (const show of this.#controls) show();
   }
 
-  /** Returns the controls without an old note, and polls again even after a 404. */
+  /** Returns the controls without an old note, and reads the faults again. */
   open() {
     setNote(this.#note, '');
-    this.#readAt = 0;
+    rereadFaults(this.#id);
     return this.root;
   }
 
-  /** Shows the node's current faults, unless the user is changing them. @param {string} status */
-  async refresh(status) {
-    if (status !== this.#status) this.#readAt = 0;
-    this.#status = status;
-    if (performance.now() < this.#readAt) return;
-    this.#readAt = performance.now() + FAULTS_POLL_MS;
-    const changes = this.#changes;
-    try {
-      const faults = await getFaults(this.#id);
-      this.#summarize(faults);
-      if (changes !== this.#changes || this.root.querySelector('input:active') !== null) return;
-      // Clear the note that explained why the panel was disabled.
-      if (this.root.disabled) setNote(this.#note, '');
-      this.root.disabled = false;
-      this.#show(faults);
-    } catch (error) {
-      const httpStatus = error instanceof ResponseError ? error.status : 0;
-      const isDown = status !== 'Healthy' && httpStatus === 503;
-      if (isDown || httpStatus === 404) this.#readAt = Number.POSITIVE_INFINITY;
-      const { message } = /** @type {Error} */ (error);
-      this.#disable(isDown ? 'The node is down, so its faults cannot be set.' : message);
-    }
+  /** Shows the node's last reported faults, unless the user is changing them. */
+  refresh() {
+    const { faults = null, error = null } = faultReport(this.#id) ?? {};
+    if (error !== null) return this.#disable(error);
+    if (faults === null) return;
+    const text = describeFaults(faults);
+    setNote(this.summary, text || 'no faults', text === '' ? '' : 'warn');
+    const isChanging = this.#sending > 0 || Object.keys(this.#unsent).length > 0;
+    if (isChanging || this.root.querySelector('input:active') !== null) return;
+    // Clear the note that explained why the panel was disabled.
+    if (this.root.disabled) setNote(this.#note, '');
+    this.root.disabled = false;
+    this.#show(faults);
   }
 
   /** @param {Faults} faults */
   #show(faults) {
     this.#faults = faults;
     for (const show of this.#controls) show();
-    if (faults.reorder) reorderingNodes.add(this.#id);
-    else reorderingNodes.delete(this.#id);
   }
 
-  /** @param {string} reason */
-  #disable(reason) {
+  /** @param {Error} error why the faults cannot be read */
+  #disable({ message }) {
+    const isDown = nodeViews().some(
+      (node) => node.id === this.#id && nodeState(node) === 'stopped',
+    );
     this.root.disabled = true;
     setText(this.summary, '');
-    setNote(this.#note, reason);
-  }
-
-  /** @param {Faults} faults */
-  #summarize(faults) {
-    const active = FAULT_SLIDERS.filter(({ name }) => faults[name] > 0);
-    const parts = active.map(({ name, short, format }) => `${short} ${format(faults[name])}`);
-    if (faults.reorder) parts.push('out of order');
-    const text = parts.map((part) => part.replaceAll(' ', '\u00a0')).join(', ');
-    setNote(this.summary, text || 'no faults', text === '' ? '' : 'warn');
+    setNote(this.#note, isDown ? 'The node is down, so its faults cannot be set.' : message);
   }
 
   /** @param {typeof FAULT_SLIDERS[number]} slider */
@@ -189,7 +160,9 @@ class FaultPanel {
     const input = element('input', { type: 'checkbox', 'aria-label': `${label}, ${this.#id}` });
     input.addEventListener('change', () => {
       const reorder = input.checked;
-      const advice = 'Append two messages: the second is buffered until the first arrives.';
+      // The first message waits for the second and then for the delay, within the replication timeout.
+      const advice =
+        'Append two messages within 4 s: the second is buffered until the first arrives.';
       this.#change({ reorder, delayMs: reorder ? REORDER_DELAY_MS : 0 }, reorder ? advice : '');
     });
     this.#controls.push(() => {
@@ -200,26 +173,32 @@ class FaultPanel {
 
   /** @param {Partial<Faults>} faults */
   #change(faults, advice = '') {
-    this.#changes += 1;
-    this.#readAt = Number.POSITIVE_INFINITY;
     setNote(this.#note, advice);
     this.#show({ ...this.#faults, ...faults });
     Object.assign(this.#unsent, faults);
     this.#send();
   }
 
-  /**
-   * Sends the unsent changes. After the last one the faults are polled again, which reverts any
-   * change that the node rejected.
-   */
+  /** Sends the unsent changes. The next read reverts the controls if the node has not applied them. */
   async #flush() {
-    const unsent = this.#unsent;
-    const changes = this.#changes;
+    const changes = this.#unsent;
     this.#unsent = {};
-    await putFaults(this.#id, unsent).catch((error) => {
-      setNote(this.#note, `Not applied: ${error.message}`, 'bad');
-      offerOtherToken(this.#note, error);
-    });
-    if (changes === this.#changes) this.#readAt = 0;
+    this.#sending += 1;
+    const outcome = await attemptWrite(() => putFaults(this.#id, changes));
+    this.#sending -= 1;
+    if (outcome.status === 'done') return this.refresh();
+    const label = outcome.status === 'rejected' ? 'Not applied' : 'The change is not confirmed';
+    const text = `${label}: ${outcome.error.message}`;
+    showWriteFailure(this.#note, text, outcome, () => this.#isReported(changes));
+    rereadFaults(this.#id);
+  }
+
+  /** Whether the node's last report has these values. @param {Partial<Faults>} changes */
+  #isReported(changes) {
+    const faults = faultReport(this.#id)?.faults;
+    if (!faults) return false;
+    /** @type {Record<string, unknown>} */
+    const reported = { reorder: false, ...faults };
+    return Object.entries(changes).every(([name, value]) => reported[name] === value);
   }
 }
