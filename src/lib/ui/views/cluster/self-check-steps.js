@@ -6,39 +6,46 @@
 
 /** @import { Health } from '../../data/responses.d.ts' */
 /** @import { TrackedAppend } from '../../data/appends.js' */
-import { callApi, ResponseError } from '../../data/api.js';
+/** @import { WriteFailure } from '../../data/outcome.js' */
+/** @import { Conditions } from './self-check-conditions.js' */
+import { callApi } from '../../data/api.js';
 import { append } from '../../data/appends.js';
-import { health, isConnected, nodeViews } from '../../data/cluster.js';
-import { isStopped, putFaults, TAKE_DOWN_MS } from '../../data/faults.js';
+import { health, isConnected } from '../../data/cluster.js';
+import { putFaults, rereadFaults, TAKE_DOWN_MS } from '../../data/faults.js';
+import { attemptWrite } from '../../data/outcome.js';
 import { sleep } from '../../data/throttle.js';
 import { duration, listed, number } from '../format.js';
+import { findBrokenCondition, hasStopped, readClusterNow } from './self-check-conditions.js';
 
 const CONDITION_TIMEOUT_MS = 20_000;
 /** How long the user may take to start a stopped secondary, in ms. */
 const MANUAL_START_MS = 600_000;
 
 /**
- * `run` resolves with a description of the result, or throws on failure.
- * @typedef {{title: string, run: () => Promise<string>}} Step
+ * `victimState` is the state that the step needs the victim in. `run` resolves with a description of
+ * the result, or throws.
+ * @typedef {{title: string, victimState: Conditions['victimState'], run: () => Promise<string>}} Step
  */
+
+/** The cluster has behaved wrongly. No other error of a step is a finding about replication. */
+export class FailedExpectation extends Error {}
+
+/** The cluster is not in the state that the step needs. */
+export class BrokenCondition extends Error {}
+
+/** A write of the check was rejected, or is not confirmed. */
+export class IncompleteWrite extends Error {
+  /** @param {string} what @param {WriteFailure} failure */
+  constructor(what, failure) {
+    const verb = failure.status === 'rejected' ? 'was rejected' : 'is not confirmed';
+    super(`${what} ${verb}: ${failure.error.message}`);
+    this.failure = failure;
+  }
+}
 
 /** @param {unknown} condition @param {string} message */
 function expect(condition, message) {
-  if (!condition) throw new Error(message);
-}
-
-/** Whether the master got no response from the secondary. @param {unknown} error */
-function isNoResponse(error) {
-  return error instanceof ResponseError && error.problem === 'no-answer';
-}
-
-/** Why the self-check cannot start in this state; empty if it can. @param {Health} now */
-export function findSelfCheckObstacle({ secondaries, partitionedUntil, nodeId }) {
-  if (secondaries.length < 2) return 'it needs two secondaries, so that one can be down.';
-  if (partitionedUntil !== undefined) return `bring back ${nodeId} first.`;
-  const down = secondaries.filter(({ status }) => status !== 'Healthy').map(({ id }) => id);
-  if (down.length <= 1) return '';
-  return `only one secondary may be down. Bring back ${listed(down.slice(0, -1))} first.`;
+  if (!condition) throw new FailedExpectation(message);
 }
 
 export class SelfCheck {
@@ -47,7 +54,8 @@ export class SelfCheck {
   /** The secondary that is down during the check. */
   victim;
   #nodes;
-  #master;
+  /** @type {Conditions} */
+  #conditions;
   #askToStart;
   /** Whether the check has taken the victim down. If not, its process is stopped. */
   #hasTakenDown = false;
@@ -58,11 +66,13 @@ export class SelfCheck {
    * @param {Health} start
    * @param {(id: string | null) => void} askToStart asks the user to start a node; null withdraws that
    */
-  constructor({ secondaries, quorum, nodeId }, askToStart) {
+  constructor(start, askToStart) {
+    const { secondaries, quorum } = start;
     const down = secondaries.find(({ status }) => status !== 'Healthy');
     this.victim = (down ?? secondaries.at(-1))?.id ?? '';
     this.#nodes = quorum.nodes;
-    this.#master = nodeId;
+    const firstSeq = Number.POSITIVE_INFINITY;
+    this.#conditions = { start, victim: this.victim, victimState: 'any', firstSeq };
     this.#askToStart = askToStart;
   }
 
@@ -70,39 +80,65 @@ export class SelfCheck {
   steps() {
     const victim = this.victim;
     const all = this.#nodes;
-    return [
-      { title: `${victim} is down, the others are up`, run: () => this.#takeDown() },
-      { title: 'Msg1, w=1: acknowledged', run: () => this.#append(1) },
-      { title: `Msg2, w=${all - 1}: acknowledged`, run: () => this.#append(all - 1) },
-      { title: `Msg3, w=${all}: blocks`, run: () => this.#append(all) },
-      { title: 'Msg4, w=1: acknowledged; Msg3 still blocks', run: () => this.#append(1) },
-      { title: `${victim} comes back`, run: () => this.#bringBack() },
-      { title: 'Msg3 is acknowledged', run: () => this.#untilAcked(this.#appends[2]) },
-      { title: `${victim} has all four, in order`, run: () => this.#inOrder() },
+    /** @type {[Step['title'], Step['victimState'], Step['run']][]} */
+    const steps = [
+      [`${victim} is down, the others are up`, 'any', () => this.#takeDown()],
+      ['Msg1, w=1: acknowledged', 'down', () => this.#append(1)],
+      [`Msg2, w=${all - 1}: acknowledged`, 'down', () => this.#append(all - 1)],
+      [`Msg3, w=${all}: blocks`, 'down', () => this.#append(all)],
+      ['Msg4, w=1: acknowledged; Msg3 still blocks', 'down', () => this.#append(1)],
+      [`${victim} comes back`, 'any', () => this.#bringBack()],
+      ['Msg3 is acknowledged', 'up', () => this.#untilAcked(this.#appends[2])],
+      [`${victim} has all four, in order`, 'up', () => this.#inOrder()],
     ];
+    return steps.map(([title, victimState, run]) => ({ title, victimState, run }));
   }
 
-  /** Brings the victim back, if the check has taken it down. @param {boolean} [isUnloading] */
+  /** Runs a step if its conditions hold. If it fails, a broken one takes precedence. @param {Step} step */
+  async runStep({ victimState, run }) {
+    this.#conditions.victimState = victimState;
+    this.#requireConditions(await readClusterNow());
+    this.abort.signal.throwIfAborted();
+    try {
+      return await run();
+    } catch (error) {
+      if (!this.abort.signal.aborted) this.#requireConditions(await readClusterNow());
+      throw error;
+    }
+  }
+
+  /** The broken condition of the current step; empty if there is none. @param {Health | null} now */
+  findBrokenCondition(now) {
+    return findBrokenCondition(this.#conditions, now);
+  }
+
+  /** @param {Health | null} now */
+  #requireConditions(now) {
+    const broken = this.findBrokenCondition(now);
+    if (broken !== '') throw new BrokenCondition(broken);
+  }
+
+  /** Brings the victim back, if the check may have taken it down. @param {boolean} [isUnloading] */
   async restore(isUnloading = false) {
     if (!this.#hasTakenDown) return;
+    const outcome = await attemptWrite(() =>
+      putFaults(this.victim, { partitionMs: 0 }, isUnloading),
+    );
+    if (outcome.status !== 'done') {
+      rereadFaults(this.victim);
+      throw new IncompleteWrite(`bringing back ${this.victim}`, outcome);
+    }
     this.#hasTakenDown = false;
-    await putFaults(this.victim, { partitionMs: 0 }, isUnloading);
   }
 
   async #takeDown() {
-    const node = nodeViews().find(({ id }) => id === this.victim);
-    if (node !== undefined && isStopped(node)) return `Leave ${this.victim} stopped until step 6.`;
-    try {
-      // Set first: the tab may close before the response arrives.
-      this.#hasTakenDown = true;
-      await putFaults(this.victim, { partitionMs: TAKE_DOWN_MS });
-      return 'It is partitioned by an injected fault.';
-    } catch (error) {
-      this.#hasTakenDown = false;
-      // A node that has just stopped is only Suspected.
-      if (node?.status === 'Healthy' || !isNoResponse(error)) throw error;
-      return `Leave ${this.victim} stopped until step 6.`;
-    }
+    if (hasStopped(this.victim)) return `Leave ${this.victim} stopped until step 6.`;
+    // Set first: the tab may close before the response arrives.
+    this.#hasTakenDown = true;
+    const outcome = await attemptWrite(() => putFaults(this.victim, { partitionMs: TAKE_DOWN_MS }));
+    if (outcome.status === 'done') return 'It is partitioned by an injected fault.';
+    this.#hasTakenDown = outcome.status === 'unknown';
+    throw new IncompleteWrite(`taking down ${this.victim}`, outcome);
   }
 
   /**
@@ -111,9 +147,12 @@ export class SelfCheck {
    */
   async #append(w) {
     const messages = [`Msg${this.#appends.length + 1}`];
-    const tracked = await append({ messages, w, expectedLength: null }, null);
-    expect(tracked.state !== 'unknown', tracked.problem);
+    const outcome = await attemptWrite(() => append({ messages, w, expectedLength: null }, null));
+    if (outcome.status !== 'done') throw new IncompleteWrite(messages[0], outcome);
+    const tracked = outcome.value;
+    if (tracked.seq === 0) throw new Error(`${messages[0]} is not confirmed: ${tracked.problem}`);
     this.#appends.push(tracked);
+    this.#conditions.firstSeq = this.#appends[0].seq;
     let result = `In the log. Waiting for the ack of ${this.victim}.`;
     if (w < this.#nodes) {
       result = await this.#untilAcked(tracked);
@@ -123,10 +162,9 @@ export class SelfCheck {
       );
     }
     const third = this.#appends[2];
-    if (third === undefined || third.state === 'waiting') return result;
-    // The response may arrive before the health event for the membership change that explains it.
-    this.#expectSameMembers(await (await callApi('/health')).json());
-    throw new Error(`Msg3 was acknowledged although ${this.victim} is down`);
+    const isBlocking = third === undefined || third.state === 'waiting';
+    expect(isBlocking, `Msg3 did not block although ${this.victim} is down`);
+    return result;
   }
 
   /** Waits until the append is acknowledged. @param {TrackedAppend} tracked */
@@ -141,14 +179,16 @@ export class SelfCheck {
   }
 
   async #bringBack() {
-    const timeoutMs = this.#hasTakenDown ? CONDITION_TIMEOUT_MS : MANUAL_START_MS;
-    if (this.#hasTakenDown) await this.restore();
-    else this.#askToStart(this.victim);
-    await this.#until(
-      `${this.victim} to be back`,
-      (_, victim) => victim?.status === 'Healthy',
-      timeoutMs,
-    );
+    /** @type {(now: Health, victim?: Health['secondaries'][0]) => boolean} */
+    const isBack = (_, victim) => victim?.status === 'Healthy';
+    if (this.#hasTakenDown) {
+      await this.restore();
+      this.#conditions.victimState = 'up';
+      await this.#until(`${this.victim} to be back`, isBack);
+    } else {
+      this.#askToStart(this.victim);
+      await this.#until(`you to start ${this.victim}`, isBack, MANUAL_START_MS, Error);
+    }
     this.#askToStart(null);
     return `${this.victim} is Healthy and catching up.`;
   }
@@ -178,25 +218,21 @@ export class SelfCheck {
     return `${texts.join(', ')} at ${seqs.map(number).join(', ')}.`;
   }
 
-  /** @param {Pick<Health, 'quorum'>} now */
-  #expectSameMembers({ quorum }) {
-    expect(quorum.nodes === this.#nodes, 'the membership changed during the check');
-  }
-
   /**
    * Waits until `condition` is true of the cluster health and the victim's entry in it.
    * @param {string} what @param {(now: Health, victim?: Health['secondaries'][0]) => boolean} condition
+   * @param {new (message: string) => Error} [Timeout] the error to throw at the timeout
    */
-  async #until(what, condition, timeoutMs = CONDITION_TIMEOUT_MS) {
+  async #until(what, condition, timeoutMs = CONDITION_TIMEOUT_MS, Timeout = FailedExpectation) {
     const end = performance.now() + timeoutMs;
     for (;;) {
       const now = /** @type {Health} */ (health);
       const victim = now.secondaries.find(({ id }) => id === this.victim);
       if (isConnected && condition(now, victim)) return;
       this.abort.signal.throwIfAborted();
-      expect(now.nodeId === this.#master, 'the master changed during the check');
-      this.#expectSameMembers(now);
-      expect(performance.now() < end, `timed out after ${duration(timeoutMs)} waiting for ${what}`);
+      this.#requireConditions(now);
+      if (performance.now() >= end)
+        throw new Timeout(`timed out after ${duration(timeoutMs)} waiting for ${what}`);
       await sleep(50);
     }
   }
