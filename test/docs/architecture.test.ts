@@ -49,7 +49,7 @@ describe(PAGE, () => {
       for (const other of listImportedModules(name))
         assert(listed.slice(0, row).includes(other), `${name}: ${other}`);
     }
-    assert.deepEqual(listImportedModules('ui/', { withTypes: false }), []);
+    assert.deepEqual(listImportedModules('ui/', { withTypes: false }), ['protocol/']);
   });
 
   it('the protocol imports no other folder', () => {

@@ -9,7 +9,7 @@ import {
   json,
   rejectWith,
 } from '../../harness/sdk/client/support.ts';
-import { parseAge } from '../../src/lib/protocol/encoding/parse-time.ts';
+import { parseAge } from '../../src/lib/protocol/encoding/parse-time.js';
 
 /** Only a backoff advances the clock, by a minute. */
 const PRELUDE = `

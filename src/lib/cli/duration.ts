@@ -1,5 +1,5 @@
 /** Parses and formats the durations of flags and snoozes. */
-import { parseUnits, UNITS_MS } from '../protocol/encoding/parse-time.ts';
+import { parseUnits, UNITS_MS } from '../protocol/encoding/parse-time.js';
 
 const UNITS = { ms: 1, ...UNITS_MS };
 const SECONDS = /^\d+(\.\d+)?$/;

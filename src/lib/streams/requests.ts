@@ -2,7 +2,7 @@
  * Parses request headers and bodies into commands, and formats the response headers that describe a
  * stream.
  */
-import { isDate } from '../protocol/encoding/parse-time.ts';
+import { isDate } from '../protocol/encoding/parse-time.js';
 import { decodeText, describeInvalidJson } from '../server/wire/text.ts';
 import type { Append, Create, Limits, Offset, Producer } from './commands.ts';
 import { badRequest, type Outcome, RequestError } from './outcome.ts';

@@ -7,7 +7,7 @@ import { accessSync, closeSync, constants, openSync, readSync, unlinkSync } from
 import { tmpdir } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import { PermanentError, Snooze } from '../../../client.ts';
-import { UNITS_MS } from '../../protocol/encoding/parse-time.ts';
+import { UNITS_MS } from '../../protocol/encoding/parse-time.js';
 import { decodeText } from '../../server/wire/text.ts';
 import { parseDuration } from '../duration.ts';
 

@@ -1,33 +1,84 @@
 /**
- * Resolves a typed time for display, because a node responds only with the seq. The node validates
- * the input (`protocol/encoding/parse-time.ts`), and a test compares the two.
+ * Resolves a typed time to one instant, which the web UI both shows and sends. It accepts the
+ * formats of a node and those that the web UI displays. The default zone is the browser's.
  */
 
-const TYPED_UNITS_MS = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 };
-const TYPED_DATE =
-  /^(today|yesterday|\d{4}-\d\d(?:-\d\d)?)?[t ]?(?:(\d\d?):(\d\d)(?::([\d.]+))?)? ?(?:z|utc|([+ -])(\d\d):?(\d\d))$/;
+import { parseTime, UNITS_MS } from '../../protocol/encoding/parse-time.js';
+import { callApi } from './api.js';
+
+/** The timeout for reading a node's clock, in ms. */
+const CLOCK_TIMEOUT_MS = 8000;
+const MONTH_NAMES = 'jan feb mar apr may jun jul aug sep oct nov dec'.split(' ');
+/** `24 Dec`, `24 Sept 2026,` or `24/12/2026,`. Some browsers put `at` before the time of day. */
+const DISPLAYED_DATE =
+  /^(?:(\d\d?) ([a-z]{3})t?(?: (\d{4}))?|(\d\d)\/(\d\d)\/(\d{4}))(?:,| at)?(?= |$)/;
+/** A zone name after the time of day, such as `CEST` or `GMT-5`. `parseTime` handles `UTC`. */
+const ZONE_NAME = /(?<time>.*:\d\d) (?!utc$)(?<zone>[a-z]{3,4}(?:[+-][\d:]+)?)$/;
+const zoneNames = new Intl.DateTimeFormat('en-GB', { timeZoneName: 'short' });
 
 /**
- * @param {string} text a time that a node has accepted as `since`
- * @param {number} now @returns {number} ms since 1970
+ * Resolves a time by the endpoint's clock, because the browser's clock may be wrong.
+ * @param {string} text
  */
-export function resolveTypedTime(text, now) {
-  const { s, m, h, d } = TYPED_UNITS_MS;
-  if (/^@?[\d.]+$/.test(text)) {
-    const count = Number(text.replace('@', ''));
-    return count < 1e11 ? Math.round(count * s) : count;
-  }
-  const match = TYPED_DATE.exec(text.toLowerCase());
-  if (match === null) {
-    let ageMs = 0;
-    for (const [, count, unit] of text.matchAll(/([\d.]+) ?([smhdw])/g))
-      ageMs += Number(count) * TYPED_UNITS_MS[/** @type {keyof typeof TYPED_UNITS_MS} */ (unit)];
-    return Math.max(0, now - Math.round(ageMs));
-  }
-  const [, date, hours = 0, minutes = 0, seconds = 0, sign, zoneHours = 0, zoneMinutes = 0] = match;
-  const offsetMs = (sign === '-' ? -1 : 1) * (Number(zoneHours) * h + Number(zoneMinutes) * m);
-  const midnight = /^\d/.test(date ?? '') ? Date.parse(date) : Math.floor((now + offsetMs) / d) * d;
-  const time = midnight + Number(hours) * h + Number(minutes) * m + Number(seconds) * s - offsetMs;
-  // A time without a date means its most recent occurrence.
-  return date === 'yesterday' || (date === undefined && time > now) ? time - d : time;
+export async function resolveTypedTime(text) {
+  const response = await callApi('/health', { signal: AbortSignal.timeout(CLOCK_TIMEOUT_MS) });
+  // Older nodes do not report their time.
+  return parseTypedTime(text, Number(response.headers.get('node-time') ?? Date.now()));
+}
+
+/**
+ * Returns null if the text is not a time. Throws if it does not identify exactly one instant.
+ * @param {string} text @param {number} now
+ */
+export function parseTypedTime(text, now) {
+  const input = text.trim().toLowerCase().replace(/\s+/g, ' ');
+  const { time = input, zone = '' } = ZONE_NAME.exec(input)?.groups ?? {};
+  const standard = rewriteDisplayedDate(time, now);
+  const parsed = parseTime(standard, '', now);
+  if (parsed === null) return null;
+  const at = new Date(parsed.time);
+  // A date alone means the start of that day, even if the clocks change at midnight.
+  if (parsed.isUnambiguous || !standard.includes(':')) return zone === '' ? at : null;
+
+  // UTC skips no hour, so it has the time of day as typed.
+  const typed = new Date(parseTime(standard, 'Z', now)?.time ?? Number.NaN);
+  if (typed.getUTCHours() !== at.getHours() || typed.getUTCMinutes() !== at.getMinutes())
+    throw new Error('This time does not exist on that day, because the clocks go forward.');
+  const occurrences = listOccurrences(at);
+  const matches = occurrences.filter(
+    (one) => zone === '' || formatZone(one).toLowerCase() === zone,
+  );
+  if (matches.length === 1) return matches[0];
+  const [first, second] = occurrences.map(formatZone);
+  throw new Error(
+    matches.length === 0
+      ? `This browser's zone is ${first} at that time. For another zone, use an offset, such as +01:00.`
+      : `This time occurs twice on that day, because the clocks go back. Add ${first} for the first, or ${second} for the second.`,
+  );
+}
+
+/**
+ * Rewrites a displayed date as `2026-12-24`. The web UI omits only the current year.
+ * @param {string} text @param {number} now
+ */
+function rewriteDisplayedDate(text, now) {
+  const match = DISPLAYED_DATE.exec(text);
+  if (match === null) return text;
+  const year = match[3] ?? match[6] ?? new Date(now).getFullYear();
+  const month = match[5] ?? String(MONTH_NAMES.indexOf(match[2]) + 1);
+  const date = `${year}-${month.padStart(2, '0')}-${(match[1] ?? match[4]).padStart(2, '0')}`;
+  return text.replace(match[0], date);
+}
+
+/** The instants with this local time: two if the clocks go back over it. @param {Date} first */
+function listOccurrences(first) {
+  const laterOffset = new Date(first.getTime() + UNITS_MS.d).getTimezoneOffset();
+  const shiftMs = (laterOffset - first.getTimezoneOffset()) * UNITS_MS.m;
+  const second = new Date(first.getTime() + shiftMs);
+  return shiftMs > 0 && second.getTimezoneOffset() === laterOffset ? [first, second] : [first];
+}
+
+/** The name of the browser's zone at an instant, such as `CEST`. @param {Date} at */
+function formatZone(at) {
+  return zoneNames.formatToParts(at).find(({ type }) => type === 'timeZoneName')?.value ?? '';
 }

@@ -3,6 +3,13 @@
 const grouped = new Intl.NumberFormat('en-GB');
 /** `17:03:59` */
 export const clock = new Intl.DateTimeFormat('en-GB', { timeStyle: 'medium' });
+/** `24 Dec 2026, 17:03:59 CET` */
+export const zonedTime = new Intl.DateTimeFormat('en-GB', {
+  dateStyle: 'medium',
+  timeStyle: 'long',
+});
+/** For hints on a typed time. */
+export const TIME_EXAMPLES = '10m (ago), 17:30, yesterday or 2026-12-24 18:00';
 
 const day = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short' });
 const minute = new Intl.DateTimeFormat('en-GB', { timeStyle: 'short' });
@@ -18,17 +25,6 @@ export function formatTime(at) {
   if (at.toDateString() === today.toDateString()) return clock.format(at);
   const isThisYear = at.getFullYear() === today.getFullYear();
   return `${day.format(at)} ${isThisYear ? minute.format(at) : at.getFullYear()}`;
-}
-
-/**
- * Adds the browser's time zone to a typed time without one, because the node's zone may differ.
- * @param {string} text
- */
-export function addTimeZone(text) {
-  const minutes = -new Date().getTimezoneOffset();
-  const offset = new Date(Math.abs(minutes) * 60_000).toISOString().slice(11, 16);
-  const isLocal = /:|\d-\d\d|(?:to|yester)day$/.test(text) && !/z$|[+-]\d\d:?\d\d$/i.test(text);
-  return isLocal ? `${text} ${minutes < 0 ? '-' : '+'}${offset}` : text;
 }
 
 /** `12,345` @param {number} value */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { withinDeadline } from '../../../../harness/support/time.ts';
-import { parseTime } from '../../../../src/lib/protocol/encoding/parse-time.ts';
+import { parseTime } from '../../../../src/lib/protocol/encoding/parse-time.js';
 
 const NOW = Date.parse('2026-12-24T18:00:00Z');
 

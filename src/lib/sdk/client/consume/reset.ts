@@ -1,5 +1,5 @@
 /** The options and the results of a consumer's resets and replays, and of their previews. */
-import { parseAge } from '../../../protocol/encoding/parse-time.ts';
+import { parseAge } from '../../../protocol/encoding/parse-time.js';
 import { isRetryable } from '../errors.ts';
 import type { CallOptions } from '../options.ts';
 

@@ -1,6 +1,6 @@
 /** Parses query parameters. Unknown and repeated parameters are rejected. */
 
-import { parseTime } from '../../../protocol/encoding/parse-time.ts';
+import { parseTime } from '../../../protocol/encoding/parse-time.js';
 import { HttpProblem } from '../../../protocol/problems.ts';
 
 export const EMPTY_QUERY: ReadonlyMap<string, string> = new Map();

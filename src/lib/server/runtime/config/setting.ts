@@ -1,5 +1,5 @@
 /** The definition of a setting, with a constructor for each value type. */
-import { UNITS_MS } from '../../../protocol/encoding/parse-time.ts';
+import { UNITS_MS } from '../../../protocol/encoding/parse-time.js';
 
 /** A setting's documentation, in Markdown. */
 interface Texts {

@@ -1,36 +1,60 @@
 /** The "Go to" field: finds the message for a typed seq or time, and reports the result. */
 
-import { health } from '../../data/cluster.js';
-import { seqSince } from '../../data/message-cache.js';
+import { health, logStart } from '../../data/cluster.js';
+import { readObstacle, seqSince } from '../../data/message-cache.js';
+import { resolveTypedTime } from '../../data/typed-time.js';
 import { inputById, onSubmit } from '../dom.js';
-import { addTimeZone, number } from '../format.js';
+import { number, TIME_EXAMPLES, zonedTime } from '../format.js';
 import { showResult } from './search-bar.js';
 
-/** @param {string} text a seq or a time @param {(seq: number) => void} scrollToSeq */
-async function goToSeqOrTime(text, scrollToSeq) {
-  const typedSeq = /^[\d,]+$/.test(text) ? Number(text.replaceAll(',', '')) : Number.NaN;
+/** The message to scroll to, if there is one, and the note to show. @typedef {{seq?: number, note: string, kind?: 'bad'}} Destination */
+
+/** Counts the submissions, to detect stale results. */
+let goToCount = 0;
+
+/** @param {number} seq @returns {Destination} */
+function findSeq(seq) {
+  if (health === null) return { note: readObstacle(), kind: 'bad' };
+  const first = logStart();
+  if (seq >= first && seq <= health.length) return { seq, note: '' };
+  const cause = seq >= 1 && seq < first ? 'has been trimmed' : 'does not exist';
+  const range =
+    first > health.length ? 'no messages' : `seq ${number(first)} to ${number(health.length)}`;
+  return { note: `Seq ${number(seq)} ${cause}. The log has ${range}.`, kind: 'bad' };
+}
+
+/** @param {string} text a seq or a time @returns {Promise<Destination>} */
+async function findDestination(text) {
+  const typedSeq = /^\d[\d,]*$/.test(text) ? Number(text.replaceAll(',', '')) : Number.NaN;
   // Ten or more digits are a Unix time, unless the log has that seq.
-  if (typedSeq < 1e9 || typedSeq <= (health?.length ?? 0)) {
-    scrollToSeq(typedSeq);
-    return showResult('');
-  }
-  try {
-    const seq = await seqSince(addTimeZone(text));
-    if (seq === null) return showResult(`No messages since ${text}.`);
-    scrollToSeq(seq);
-    showResult(`Seq ${number(seq)} is the first message since ${text}.`);
-  } catch (error) {
-    showResult(/** @type {Error} */ (error).message, 'bad');
-  }
+  if (typedSeq < 1e9 || typedSeq <= (health?.length ?? 0)) return findSeq(typedSeq);
+  const since = await resolveTypedTime(text);
+  if (since === null)
+    throw new Error(`The position must be a time, such as ${TIME_EXAMPLES}, or a seq.`);
+  const seq = await seqSince(since.toISOString());
+  const instant = `Time used: ${zonedTime.format(since)}.`;
+  if (seq === null) return { note: `No messages since ${text}. ${instant}` };
+  return { seq, note: `Seq ${number(seq)} is the first message since ${text}. ${instant}` };
 }
 
 /**
  * @param {() => void} showWholeLog ends a search or a filter
- * @param {(seq: number) => void} scrollToSeq scrolls to a message, or to the nearest one
+ * @param {(seq: number) => void} scrollToSeq scrolls to a message
  */
 export function startGoTo(showWholeLog, scrollToSeq) {
-  onSubmit('go', () => {
+  onSubmit('go', async () => {
     showWholeLog();
-    return goToSeqOrTime(inputById('place').value.trim(), scrollToSeq);
+    goToCount += 1;
+    const count = goToCount;
+    const text = inputById('place').value.trim();
+    if (text === '') return showResult('');
+    /** @type {Destination} */
+    const { seq, note, kind } = await findDestination(text).catch((error) => ({
+      note: error.message,
+      kind: 'bad',
+    }));
+    if (count !== goToCount) return;
+    showResult(note, kind);
+    if (seq !== undefined) scrollToSeq(seq);
   });
 }

@@ -1,7 +1,11 @@
-/** Parses times and durations as users type them, for the CLI, the client and query parameters. */
+// @ts-check
+/**
+ * Parses times and durations as users type them, for the CLI, the client, query parameters and the
+ * web UI. It is JavaScript without imports, because nodes serve it to browsers without a build step.
+ */
 
 const DAY_MS = 24 * 3600 * 1000;
-export const UNITS_MS = { s: 1000, m: 60_000, h: 3_600_000, d: DAY_MS, w: 7 * DAY_MS } as const;
+export const UNITS_MS = { s: 1000, m: 60_000, h: 3_600_000, d: DAY_MS, w: 7 * DAY_MS };
 
 /** One part of a duration, such as `10m`, `1h30m` or `2 days`. Except for ms, the first letter identifies the unit. */
 const DURATION_PART =
@@ -18,18 +22,19 @@ const TIME =
 /** The maximum input length. Some of the patterns take quadratic time. */
 const LENGTH_MAX = 64;
 
-export interface ParsedTime {
-  /** Unix time in ms. */
-  readonly time: number;
-  /** Whether the input means the same instant in every time zone. */
-  readonly isUnambiguous: boolean;
-}
+/**
+ * @typedef {object} ParsedTime
+ * @property {number} time Unix time in ms
+ * @property {boolean} isUnambiguous whether the input means the same instant in every time zone
+ */
 
 /**
  * Parses a time; null if the input is invalid.
- * @param zone the default time zone: `Z` for UTC, or an empty string for local time
+ * @param {string} text
+ * @param {'Z' | ''} zone the default time zone: `Z` for UTC, or an empty string for local time
+ * @returns {ParsedTime | null}
  */
-export function parseTime(text: string, zone: 'Z' | '', now = Date.now()): ParsedTime | null {
+export function parseTime(text, zone, now = Date.now()) {
   if (text.length > LENGTH_MAX) return null;
   const input = text.trim();
   const ageMs = parseAge(input);
@@ -40,7 +45,7 @@ export function parseTime(text: string, zone: 'Z' | '', now = Date.now()): Parse
   const [, day, clock, zoneText] = TIME.exec(input.toLowerCase()) ?? [];
   if (day === undefined && clock === undefined) return null;
   const offset = zoneText === undefined ? zone : normalizeZone(zoneText);
-  const at = (date: string) => toTimestamp(date, clock ?? '00:00', offset);
+  const at = (/** @type {string} */ date) => toTimestamp(date, clock ?? '00:00', offset);
   const today = formatDate(now, offset);
   let time = at(day === undefined || day === 'today' ? today : day);
   // A time without a date means its most recent occurrence.
@@ -48,34 +53,45 @@ export function parseTime(text: string, zone: 'Z' | '', now = Date.now()): Parse
   return Number.isNaN(time) ? null : { time, isUnambiguous: zoneText !== undefined };
 }
 
-/** Converts an age such as `10m` or `2 days ago` to ms, without rounding; null for any other text. */
-export function parseAge(text: string): number | null {
+/**
+ * Converts an age such as `10m` or `2 days ago` to ms, without rounding; null for any other text.
+ * @param {string} text
+ */
+export function parseAge(text) {
   if (text.length > LENGTH_MAX) return null;
   return parseUnits(text.trim().replace(/^-/, '').replace(/ ago$/, ''));
 }
 
-/** Converts a duration with units to ms, without rounding; null for any other text. */
-export function parseUnits(text: string): number | null {
+/**
+ * Converts a duration with units to ms, without rounding; null for any other text.
+ * @param {string} text
+ */
+export function parseUnits(text) {
   let ms = 0;
-  const rest = text.replace(DURATION_PART, (_, count: string, unit: string | undefined) => {
-    ms += Number(count) * (unit === undefined ? 1 : UNITS_MS[unit[0] as keyof typeof UNITS_MS]);
+  const rest = text.replace(DURATION_PART, (_, count, unit) => {
+    const letter = /** @type {keyof typeof UNITS_MS | undefined} */ (unit?.[0]);
+    ms += Number(count) * (letter === undefined ? 1 : UNITS_MS[letter]);
     return '';
   });
   return rest === '' && text !== '' ? ms : null;
 }
 
-/** Normalizes a zone to `Z` or the form `+01:00`. */
-function normalizeZone(zoneText: string): string {
+/**
+ * Normalizes a zone to `Z` or the form `+01:00`.
+ * @param {string} zoneText
+ */
+function normalizeZone(zoneText) {
   if (/^[zu]/.test(zoneText)) return 'Z';
   return zoneText.replace(' ', '+').replace(/:?(\d\d)$/, ':$1');
 }
 
-function toTimestamp(date: string, clock: string, offset: string): number {
+/** @param {string} date @param {string} clock @param {string} offset */
+function toTimestamp(date, clock, offset) {
   const day = date.length === 7 ? `${date}-01` : date;
   if (!isDate(day)) return Number.NaN;
   const padded = clock.replace(/^\d:/, '0$&');
   // A leap second maps to the first second of the next minute.
-  const withoutLeapSecond = padded.replace(/(?<=:\d\d):60/, ':59');
+  const withoutLeapSecond = padded.replace(/(:\d\d):60/, '$1:59');
   return (
     Date.parse(`${day}T${withoutLeapSecond}${offset}`) + (withoutLeapSecond === padded ? 0 : 1000)
   );
@@ -83,15 +99,19 @@ function toTimestamp(date: string, clock: string, offset: string): number {
 
 /**
  * Whether the string begins with a real calendar date. `Date` would accept 30 February as 2 March.
+ * @param {string} text
  */
-export function isDate(text: string): boolean {
+export function isDate(text) {
   const day = text.slice(0, 10);
   const time = Date.parse(`${day}T00:00Z`);
   return !Number.isNaN(time) && new Date(time).toISOString().slice(0, 10) === day;
 }
 
-/** The date at `time`, at this UTC offset or, without one, in local time. */
-function formatDate(time: number, offset: string): string {
+/**
+ * The date at `time`, at this UTC offset or, without one, in local time.
+ * @param {number} time @param {string} offset
+ */
+function formatDate(time, offset) {
   const behindMs =
     offset === ''
       ? new Date(time).getTimezoneOffset() * 60_000
@@ -99,6 +119,7 @@ function formatDate(time: number, offset: string): string {
   return new Date(time - behindMs).toISOString().slice(0, 10);
 }
 
-function dayBefore(day: string): string {
+/** @param {string} day */
+function dayBefore(day) {
   return formatDate(Date.parse(`${day}T00:00Z`) - DAY_MS, 'Z');
 }
