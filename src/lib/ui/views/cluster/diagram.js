@@ -9,6 +9,7 @@ import { TAKE_DOWN_MS } from '../../data/faults.js';
 import { hasFaultInjection } from '../../data/setup.js';
 import { byId, element, setChildren, setData, setText } from '../dom.js';
 import { formatExactDuration } from '../format.js';
+import { startCollapsing } from './diagram-room.js';
 import { Link } from './link.js';
 import { NodeCard } from './node-card.js';
 
@@ -18,7 +19,6 @@ const COUNTDOWN_MS = 100;
 const DIAGRAM_REFRESH_MS = 250;
 /** With more links than this, a wide screen gives each card a single line. */
 const ROOMY_LINKS_MAX = 3;
-const COLLAPSED_KEY = 'cluster-diagram-collapsed';
 
 /** @typedef {{item: HTMLElement, card: NodeCard, link: Link}} DiagramNode */
 
@@ -74,27 +74,6 @@ function showDiagram() {
   setData(list, 'shape', master === undefined ? 'masterless' : shape);
   list.style.setProperty('--links', String(Math.max(1, others.length)));
   diagramTimer = window.setTimeout(showDiagram, isCountingDown ? COUNTDOWN_MS : DIAGRAM_REFRESH_MS);
-}
-
-/** @param {boolean} isCollapsed */
-function setCollapsed(isCollapsed) {
-  byId('cluster-toggle').ariaExpanded = String(!isCollapsed);
-  byId('cluster-body').hidden = isCollapsed;
-  byId('cluster-hint').hidden = isCollapsed;
-}
-
-/** A browser may deny access to its storage. The choice then lasts until the next reload. */
-function startCollapsing() {
-  try {
-    setCollapsed(localStorage.getItem(COLLAPSED_KEY) === 'true');
-  } catch {}
-  byId('cluster-toggle').addEventListener('click', () => {
-    const isCollapsed = !byId('cluster-body').hidden;
-    setCollapsed(isCollapsed);
-    try {
-      localStorage.setItem(COLLAPSED_KEY, String(isCollapsed));
-    } catch {}
-  });
 }
 
 export function startDiagram() {
