@@ -7,7 +7,9 @@ import { HERE, healthOf, openPage } from '../../../harness/ui/page.ts';
 /** Loads the appends module with a `fetch` that returns the given responses. */
 async function open(respond: () => { status: number; body: object }, kind = 'fixed') {
   const requests: string[] = [];
-  const fetch = async (url: string) => {
+  const fetch = async (url: string, { headers }: { headers: Record<string, string> }) => {
+    // A request that only stays open, so that other browsers see the wait.
+    if (headers.prefer === 'wait=25') return new Promise(() => {});
     requests.push(url.replace(HERE, ''));
     const { status, body } = respond();
     return Response.json(body, { status });
@@ -22,7 +24,8 @@ async function open(respond: () => { status: number; body: object }, kind = 'fix
   await reportHealth(1);
   const append = (messages: string[], w: 'all' | 'majority' | number, waitS: number | null) =>
     appends.append({ messages, w, expectedLength: null }, waitS);
-  return { requests, reportHealth, append, tracked: () => appends.trackedAppends };
+  const { retryAppend } = appends;
+  return { requests, reportHealth, append, retryAppend, tracked: () => appends.trackedAppends };
 }
 
 const SECONDARIES = ['s1', 's2'].map((id) => ({ id, length: 3 }));
@@ -37,17 +40,12 @@ const receipt = (epoch: number) => ({ seq: 3, epoch, acked: ['master', 's1', 's2
 describe('an append tracked by the web UI', () => {
   const outcomes: [what: string, status: number, body: object, problem: RegExp | null][] = [
     ['stays acknowledged if it survived', 200, receipt(1), null],
-    [
-      'fails if it was overwritten',
-      200,
-      receipt(2),
-      /truncated by a new master: seq 3 is now a different message/,
-    ],
+    ['fails if it was overwritten', 200, receipt(2), /^lost .*does not have it/],
     [
       'fails if it no longer exists',
       404,
       { type: '/problems/not-found', title: 'There is no such message' },
-      /no such message/,
+      /^lost .*does not have it/,
     ],
   ];
   for (const [what, status, body, problem] of outcomes) {
@@ -89,7 +87,7 @@ describe('an append tracked by the web UI', () => {
     const sent = requests.length;
     // The web UI can still check that the entry exists, with w=1.
     await reportHealth(2, 'master', withNodes(2));
-    assert.deepEqual(requests.slice(sent), ['/messages/3?w=majority', '/messages/3?w=1']);
+    assert.deepEqual(requests.slice(sent), ['/messages/3?w=1', '/messages/3?w=majority']);
   });
 
   it('is not checked while a fixed-cluster endpoint is a secondary, but again once it is the master', async () => {
@@ -119,5 +117,66 @@ describe('an append tracked by the web UI', () => {
     response = { status: 200, body: receipt(1) };
     await reportHealth(1, 'secondary');
     assert.deepEqual([tracked()[0]?.state, tracked()[0]?.acked.length], ['acked', 3]);
+  });
+});
+
+const problemOf = (status: number, name: string, more = {}) => ({
+  status,
+  body: { type: `/problems/${name}`, title: name, ...more },
+});
+const PROXY_ERROR = { status: 502, body: {} };
+const MAYBE_APPENDED = problemOf(504, 'maybe-appended', { appended: 'unknown' });
+const NO_MASTER = problemOf(503, 'no-master');
+const FULL = problemOf(507, 'log-full');
+
+describe('the attempts of an append', () => {
+  const openWith = (responses: { status: number; body: object }[], kind = 'elected') =>
+    open(() => responses.shift() ?? assert.fail('one request too many'), kind);
+
+  for (const [what, responses, state] of [
+    [
+      'continue across a failover',
+      [MAYBE_APPENDED, NO_MASTER, { status: 201, body: receipt(1) }],
+      'acked',
+    ],
+    ['stay unknown if a later one is rejected', [MAYBE_APPENDED, FULL], 'unknown'],
+    ['stay listed if all are rejected during a failover', [NO_MASTER, FULL], 'failed'],
+    ['end unknown with JSON that is no receipt', [{ status: 200, body: {} }], 'unknown'],
+  ] as const) {
+    it(what, async () => {
+      const { append, tracked } = await openWith([...responses]);
+      await append(['x'], 'all', null);
+      assert.deepEqual(
+        tracked().map((one) => one.state),
+        [state],
+      );
+    });
+  }
+
+  it("end with the user's limit on the wait", async () => {
+    const { append, requests } = await openWith([NO_MASTER]);
+    await assert.rejects(append(['x'], 'all', 0), /no-master/);
+    assert.equal(requests.length, 1);
+  });
+
+  it('stay unknown if the retry by the user is rejected', async () => {
+    const { append, retryAppend } = await openWith([PROXY_ERROR, FULL], 'fixed');
+    const tracked = await append(['x'], 'all', null);
+    await retryAppend(tracked);
+    assert.equal(tracked.state, 'unknown');
+    assert.match(tracked.problem, /may be in the log/);
+    assert.equal(tracked.retryOutcome, 'The retry was rejected. log-full');
+  });
+
+  it('do not overtake an earlier append that waits for a master', async () => {
+    const stored = (seq: number) => ({ status: 201, body: { ...receipt(1), seq } });
+    const { append } = await openWith([NO_MASTER, stored(1), stored(2)]);
+    const first = append(['first'], 'all', null);
+    await turn();
+    const both = await Promise.all([first, append(['second'], 'all', null)]);
+    assert.deepEqual(
+      both.map(({ seq }) => seq),
+      [1, 2],
+    );
   });
 });

@@ -1,14 +1,16 @@
 /**
  * Tracks the appends made from this tab. An append request waits on the master for at most one
  * second, which times fast appends exactly. Browsers allow only six connections per node across all
- * tabs, so no other request blocks: slower appends are tracked through `/health` and confirmed with
- * one request.
+ * tabs, so slower appends are tracked through `/health` and confirmed with one request.
  */
 
 /** @import { Receipt, WriteConcern } from './responses.d.ts' */
 import { callApi, newKey, ResponseError } from './api.js';
-import { acksFor, health, isMaster, mayAppend, nodesFor } from './cluster.js';
+import { acksFor, hasElections, health, isMaster, mayAppend, nodesFor } from './cluster.js';
+import { attemptWrite } from './outcome.js';
 import { recordLatency } from './samples.js';
+import { setOwnWaits, unreportedWaits } from './shared-waits.js';
+import { sleep } from './throttle.js';
 
 /** How long an append request waits on the master, in seconds. */
 const FIRST_WAIT_S = 1;
@@ -22,6 +24,19 @@ const RECHECK_MS = 1000;
  */
 const RESPONSE_TIMEOUT_MS = 15_000;
 
+/** With elections, the next master may accept an append that has got one of these problems. */
+const FAILOVER_PROBLEMS = [
+  'no-master',
+  'not-master',
+  'recovering',
+  'maybe-appended',
+  'fenced',
+  'shutting-down',
+];
+/** How long an append waits for a new master, and the delay between its attempts, in ms. */
+const NEW_MASTER_WAIT_MS = 30_000;
+const RESEND_MS = 200;
+
 /**
  * An append made from this tab.
  * @typedef {object} TrackedAppend
@@ -32,19 +47,19 @@ const RESPONSE_TIMEOUT_MS = 15_000;
  * @property {number | null} expectedLength the required length of the log; null for any
  * @property {number} needed `w` as a number of nodes
  * @property {string | null} logId the log it was appended to
- * @property {number} seq its last seq; 0 until known
+ * @property {number} seq its last seq; 0 unless it is known to be in the log
  * @property {number} epoch the epoch of its entries
  * @property {number} seenEpoch the master's epoch when it was last confirmed
  * @property {number} startedAt
  * @property {number} giveUpAt when the web UI stops waiting; Infinity for never
  * @property {string[]} acked
  * @property {string[]} pending
- * @property {'sent' | 'waiting' | 'acked' | 'given-up' | 'failed' | 'unknown'} state `unknown`: there
- *   was no response, so it may or may not be in the log; `failed`: it was in the log and has been
- *   lost
+ * @property {'sent' | 'waiting' | 'acked' | 'given-up' | 'failed' | 'unknown'} state `unknown`: it
+ *   may be in the log; `failed`: it is not, because it was lost or no master has accepted it
+ * @property {boolean} awaitsMaster whether it is `sent`, and will be sent again to a new master
  * @property {number} tookMs
  * @property {boolean} isChecking whether a status request is in flight
- * @property {string} problem
+ * @property {string} problem why it is `unknown` or `failed`
  * @property {string} retryOutcome the result of a retry, for display
  */
 
@@ -69,7 +84,7 @@ export function appendBody(messages, w, expectedLength, tags = []) {
 }
 
 /**
- * Appends messages and starts tracking them. Throws if the node rejects the append.
+ * Appends messages and starts tracking them. Throws if the append is rejected at once.
  * @param {Pick<TrackedAppend, 'messages' | 'tags' | 'w' | 'expectedLength'>} input
  * @param {number | null} waitS
  */
@@ -88,75 +103,133 @@ export async function append(input, waitS) {
     giveUpAt: waitS === null ? Number.POSITIVE_INFINITY : startedAt + waitS * 1000,
     acked: [],
     pending: [],
-    state: 'unknown',
+    state: 'sent',
+    awaitsMaster: false,
     tookMs: 0,
     isChecking: false,
     problem: '',
     retryOutcome: '',
   };
   trackedAppends.unshift(tracked);
-  try {
-    await send(tracked, waitS ?? FIRST_WAIT_S);
-  } catch (error) {
-    dismissAppend(tracked);
-    throw error;
-  } finally {
-    refreshAppends();
-  }
-  return tracked;
+  const { rejection } = await send(tracked, Math.min(FIRST_WAIT_S, waitS ?? FIRST_WAIT_S));
+  // It has a problem to show if it has waited for a new master first.
+  if (rejection === undefined || tracked.problem !== '') return tracked;
+  dismissAppend(tracked);
+  throw rejection;
 }
 
 /**
- * Sends an append request and returns whether it was a duplicate. Without a response the state
- * becomes `unknown`. Throws if the node reports that nothing was appended.
+ * Sends an append, also across a failover, and records its outcome. A rejection applies only to its
+ * own attempt, so it leaves the append `unknown` if an earlier attempt was.
  * @param {TrackedAppend} tracked @param {number} waitS the longest wait for the write concern
+ * @returns {Promise<{isDuplicate?: boolean, rejection?: Error}>}
  */
 async function send(tracked, waitS) {
-  const { key, messages, tags, w, expectedLength, startedAt } = tracked;
-  const wait = trackedAppends.some(({ state }) => state === 'sent')
-    ? 0
-    : Math.min(FIRST_WAIT_S, waitS);
-  Object.assign(tracked, { state: 'sent', needed: nodesFor(w) });
-  notifyAppendListeners();
-  try {
-    const body = appendBody(messages, w, expectedLength, tags);
-    const signal = AbortSignal.timeout(wait * 1000 + RESPONSE_TIMEOUT_MS);
-    const response = await callApi('/messages', { method: 'POST', body, wait, key, signal });
-    /** @type {Receipt} */
-    const { seq, epoch, acked, pending, duplicate = false } = await response.json();
-    const state = response.status === 202 ? 'waiting' : 'acked';
-    const position = { seq: seq + messages.length - 1, epoch, seenEpoch: epoch };
-    const tookMs = performance.now() - startedAt;
-    const logId = health?.logId ?? tracked.logId;
-    Object.assign(tracked, { ...position, logId, acked, pending, state, tookMs, problem: '' });
-    if (state === 'acked') recordLatency(tookMs);
-    return duplicate;
-  } catch (error) {
-    if (error instanceof ResponseError && !error.mayBeAppended) throw error;
-    const problem = error instanceof ResponseError ? error.message : 'no response';
-    Object.assign(tracked, { state: 'unknown', problem });
-    return false;
+  const deadline = Math.min(tracked.giveUpAt, performance.now() + NEW_MASTER_WAIT_MS);
+  let isInDoubt = tracked.state === 'unknown';
+  Object.assign(tracked, { state: 'sent', needed: nodesFor(tracked.w), retryOutcome: '' });
+  for (;;) {
+    while (isQueued(tracked) && performance.now() < deadline) await waitForMaster(tracked);
+    notifyAppendListeners();
+    const outcome = await attemptWrite(() => postAppend(tracked, waitS));
+    if (outcome.status === 'done') {
+      finishSending(tracked, outcome.value.fields);
+      return { isDuplicate: outcome.value.isDuplicate };
+    }
+    const { status, error } = outcome;
+    if (status === 'unknown') tracked.problem = describeDoubt(error);
+    isInDoubt ||= status === 'unknown';
+    if (isFailover(error) && performance.now() < deadline) await waitForMaster(tracked);
+    else {
+      // The form may have another text by now, so the append stays in the list.
+      if (tracked.awaitsMaster) tracked.problem ||= `not appended. ${error.message}.`;
+      finishSending(tracked, { state: isInDoubt ? 'unknown' : 'failed' });
+      return status === 'rejected' ? { rejection: error } : {};
+    }
   }
 }
 
+/** @param {TrackedAppend} tracked @param {Partial<TrackedAppend>} fields */
+function finishSending(tracked, fields) {
+  Object.assign(tracked, fields, { awaitsMaster: false });
+  if (tracked.state === 'acked') recordLatency(tracked.tookMs);
+  refreshAppends();
+}
+
+/** @param {TrackedAppend} tracked */
+function waitForMaster(tracked) {
+  tracked.awaitsMaster = true;
+  return sleep(RESEND_MS);
+}
+
+/** Whether an earlier append waits for a new master, and must not be overtaken. @param {TrackedAppend} tracked */
+function isQueued(tracked) {
+  const earlier = trackedAppends.slice(trackedAppends.indexOf(tracked) + 1);
+  return earlier.some(({ awaitsMaster, state, isChecking, seenEpoch }) => {
+    const mayBeResent = state === 'waiting' && isChecking && seenEpoch !== health?.epoch;
+    return awaitsMaster || (mayBeResent && hasElections());
+  });
+}
+
+/** @param {Error} error */
+function isFailover(error) {
+  return (
+    hasElections() && error instanceof ResponseError && FAILOVER_PROBLEMS.includes(error.problem)
+  );
+}
+
+/** @param {Error} error */
+function describeDoubt(error) {
+  if (!(error instanceof ResponseError)) return 'no response: it may or may not be in the log.';
+  // The node's own text asks for a retry with a key, which the user never sees.
+  const reason = error.mayBeAppended ? 'no master has confirmed it' : error.message;
+  return `${reason}: it may be in the log.`;
+}
+
+/** Sends one request. @param {TrackedAppend} tracked @param {number} waitS */
+async function postAppend(tracked, waitS) {
+  const { key, messages, tags, w, expectedLength, startedAt } = tracked;
+  const isOtherOpen = trackedAppends.some(
+    (other) => other !== tracked && other.state === 'sent' && !other.awaitsMaster,
+  );
+  const wait = isOtherOpen ? 0 : waitS;
+  const body = appendBody(messages, w, expectedLength, tags);
+  const signal = AbortSignal.timeout(wait * 1000 + RESPONSE_TIMEOUT_MS);
+  const response = await callApi('/messages', { method: 'POST', body, wait, key, signal });
+  /** @type {Receipt} */
+  const { seq, epoch, acked, pending, duplicate = false } = await response.json();
+  if (!Number.isInteger(seq))
+    throw new ResponseError(response.status, 'the response is no receipt');
+  /** @type {Partial<TrackedAppend>} */
+  const fields = {
+    state: response.status === 202 ? 'waiting' : 'acked',
+    seq: seq + messages.length - 1,
+    epoch,
+    seenEpoch: epoch,
+    logId: health?.logId ?? tracked.logId,
+    acked,
+    pending,
+    tookMs: performance.now() - startedAt,
+    problem: '',
+  };
+  return { fields, isDuplicate: duplicate };
+}
+
 /**
- * Retries an append with the same idempotency key, so it is stored only once. @param {TrackedAppend}
- * tracked
+ * Retries an append with the same idempotency key, so it is stored only once.
+ * @param {TrackedAppend} tracked
  */
 export async function retryAppend(tracked) {
-  const { state } = tracked;
   Object.assign(tracked, { startedAt: performance.now(), giveUpAt: Number.POSITIVE_INFINITY });
-  try {
-    const isDuplicate = await send(tracked, FIRST_WAIT_S);
-    if (tracked.seq > 0) {
-      tracked.retryOutcome = isDuplicate
-        ? 'was already in the log; not appended twice'
-        : 'was not in the log; appended now';
-    }
-  } catch (error) {
-    Object.assign(tracked, { state, problem: /** @type {Error} */ (error).message });
+  const { isDuplicate, rejection } = await send(tracked, FIRST_WAIT_S);
+  if (rejection !== undefined)
+    tracked.retryOutcome = `The retry was rejected. ${rejection.message}`;
+  else if (isDuplicate !== undefined) {
+    tracked.retryOutcome = isDuplicate
+      ? 'was already in the log; not appended twice'
+      : 'was not in the log; appended now';
   }
-  refreshAppends();
+  notifyAppendListeners();
 }
 
 /** Stops showing an append. @param {TrackedAppend} tracked */
@@ -165,22 +238,16 @@ export function dismissAppend(tracked) {
   notifyAppendListeners();
 }
 
-/**
- * The number of appends that wait without an open request. The web UI counts them as waiting
- * clients.
- */
+/** The number of this browser's waiting appends that the master does not count as waiting clients. */
 export function waitingAppendCount() {
-  return trackedAppends.filter(({ state }) => state === 'waiting').length;
+  return unreportedWaits().length;
 }
 
 /** Updates all appends, and sends the requests that are due. */
 export function refreshAppends() {
   // A recovering master does not know its log yet.
   const isLogKnown = mayAppend() && (health?.logId ?? null) !== null;
-  // Appends in the other states have no seq in the log.
-  const withSeq = trackedAppends.filter(({ state }) =>
-    ['waiting', 'acked', 'given-up'].includes(state),
-  );
+  const withSeq = trackedAppends.filter(({ seq }) => seq > 0).reverse();
   if (isLogKnown) for (const tracked of withSeq) updateFromHealth(tracked);
   pruneFinished();
   notifyAppendListeners();
@@ -190,7 +257,30 @@ export function refreshAppends() {
  * Records that the append is no longer in the log. @param {TrackedAppend} tracked @param {string} problem
  */
 function markLost(tracked, problem) {
-  Object.assign(tracked, { state: 'failed', problem, acked: [], pending: [] });
+  Object.assign(tracked, {
+    state: 'failed',
+    problem,
+    seq: 0,
+    acked: [],
+    pending: [],
+    retryOutcome: '',
+  });
+}
+
+/** Handles an append that a new master's log lacks. @param {TrackedAppend} tracked */
+function handleTruncation(tracked) {
+  const { state, needed } = tracked;
+  const event = hasElections() ? 'lost in the failover' : 'lost when the master was replaced';
+  const nodes = needed === 1 ? 'the master alone has' : `${needed} nodes have`;
+  const cause =
+    state === 'acked' && needed < nodesFor('majority')
+      ? `w=${needed} is acknowledged once ${nodes} the message, so a new master may lack it. Use a majority to prevent that.`
+      : 'the new master does not have it.';
+  markLost(tracked, `${event}: ${cause}`);
+  if (state !== 'waiting' || !hasElections()) return;
+  // It was never acknowledged, and its sender still waits.
+  tracked.awaitsMaster = true;
+  send(tracked, FIRST_WAIT_S);
 }
 
 /**
@@ -219,14 +309,15 @@ function updateFromHealth(tracked) {
 /** Queries the master whether `w` nodes have acknowledged the append. @param {TrackedAppend} tracked */
 async function checkWithMaster(tracked) {
   tracked.isChecking = true;
+  const epochBefore = health?.epoch ?? tracked.seenEpoch;
   try {
     // The master rejects a `w` above the number of members.
     const w = nodesFor(tracked.w) > nodesFor('all') ? 1 : tracked.w;
     const response = await callApi(`/messages/${tracked.seq}?w=${w}`, { wait: 0 });
     const { epoch, acked, pending } = await response.json();
-    tracked.seenEpoch = health?.epoch ?? tracked.seenEpoch;
+    tracked.seenEpoch = epochBefore;
     if (epoch !== tracked.epoch) {
-      markLost(tracked, `truncated by a new master: seq ${tracked.seq} is now a different message`);
+      handleTruncation(tracked);
     } else if (response.status === 200 && tracked.state === 'waiting') {
       const tookMs = performance.now() - tracked.startedAt;
       Object.assign(tracked, { state: 'acked', tookMs, acked, pending });
@@ -237,7 +328,7 @@ async function checkWithMaster(tracked) {
     }
   } catch (error) {
     // Other errors change nothing; the next health event triggers another request.
-    if (error instanceof ResponseError && error.status === 404) markLost(tracked, error.message);
+    if (error instanceof ResponseError && error.problem === 'not-found') handleTruncation(tracked);
   }
   tracked.isChecking = false;
   notifyAppendListeners();
@@ -253,5 +344,11 @@ function pruneFinished() {
 }
 
 function notifyAppendListeners() {
+  const waiting = trackedAppends.filter(({ state }) => state === 'waiting');
+  setOwnWaits(
+    waiting.map(({ seq, messages, needed, logId, seenEpoch }) => {
+      return { from: seq - messages.length + 1, to: seq, w: needed, logId, epoch: seenEpoch };
+    }),
+  );
   for (const listener of appendListeners) listener();
 }

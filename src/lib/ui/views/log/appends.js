@@ -4,8 +4,15 @@
  */
 
 /** @import { TrackedAppend } from '../../data/appends.js' */
-import { appendListeners, dismissAppend, retryAppend, trackedAppends } from '../../data/appends.js';
-import { acksFor, blockedW, mayAppend, nodesFor } from '../../data/cluster.js';
+import {
+  appendListeners,
+  dismissAppend,
+  refreshAppends,
+  retryAppend,
+  trackedAppends,
+} from '../../data/appends.js';
+import { acksFor, mayAppend, nodesFor } from '../../data/cluster.js';
+import { awaitedW, startSharingWaits } from '../../data/shared-waits.js';
 import { byId, element, setChildren, smallButton } from '../dom.js';
 import { counted, duration, shortened } from '../format.js';
 import { isAppendBlocked } from './streams-warning.js';
@@ -24,30 +31,20 @@ function waitText(needed, { acked, pending }) {
 }
 
 /**
- * The state of the append of a row, and its description. The master reports the blocked appends of
- * other clients; those of this tab wait without an open request.
+ * The state of the append of a row, and its description. It may be the append of another client.
  * @param {number} seq @returns {[string, string]}
  */
 export function rowStatus(seq) {
   const tracked = trackedAppends.find(({ seq: last, state, messages }) => {
     return last === seq || (state === 'waiting' && seq < last && seq > last - messages.length);
   });
-  const w = tracked?.state === 'waiting' ? 0 : blockedW(seq);
+  const w = tracked?.state === 'waiting' ? 0 : awaitedW(seq);
   if (w > 0) return ['waiting', `w=${w} ${waitText(w, acksFor(seq))}`];
   return tracked === undefined ? ['', ''] : [tracked.state, appendStatusText(tracked)];
 }
 
 /** Describes the nodes that an append is waiting for, or its outcome. @param {TrackedAppend} tracked */
-function appendStatusText({
-  needed,
-  acked,
-  pending,
-  state,
-  tookMs,
-  problem,
-  retryOutcome,
-  messages,
-}) {
+function appendStatusText({ needed, acked, pending, state, tookMs, retryOutcome, messages }) {
   const all = messages.length === 1 ? '' : `${counted(messages.length, 'message')}, `;
   const prefix = `${all}w=${needed}`;
   switch (state) {
@@ -59,17 +56,15 @@ function appendStatusText({
       const reason = needed > nodesFor('all') ? 'exceeds the number of members' : 'stopped waiting';
       return `${prefix} ${reason}; ${acked.length >= needed ? 'acknowledged since' : 'still replicating'}`;
     }
-    case 'failed':
-      return problem;
     default:
       return '';
   }
 }
 
 /** @param {TrackedAppend} append */
-function hasNoRow({ state, startedAt }) {
+function hasNoRow({ state, startedAt, awaitsMaster }) {
   const isLate = state === 'sent' && performance.now() - startedAt > QUICK_MS;
-  return isLate || state === 'unknown' || state === 'failed';
+  return isLate || awaitsMaster || state === 'unknown' || state === 'failed';
 }
 
 /**
@@ -80,20 +75,16 @@ const outboxItems = new WeakMap();
 
 /** @param {TrackedAppend} tracked */
 function outboxItem(tracked) {
-  const { state, messages, problem } = tracked;
+  const { state, messages, problem, retryOutcome, awaitsMaster } = tracked;
+  const progress = awaitsMaster ? 'waits for the new master' : 'sent, no response yet';
+  const status = state === 'sent' ? progress : `${problem} ${retryOutcome}`.trim();
   const mayRetry = mayAppend() && !isAppendBlocked('composer');
-  const key = JSON.stringify([state, problem, mayRetry]);
+  const key = JSON.stringify([state, status, mayRetry]);
   const cached = outboxItems.get(tracked);
   if (cached?.key === key) return cached.item;
   const times = messages.length === 1 ? '' : ` × ${messages.length}`;
   const text = element('bdi', '', `${shortened(messages[0], 60) || 'empty'}${times}`);
-  const caveat = state === 'unknown' ? ': it may or may not be in the log.' : '';
-  const statusLabel = element(
-    'span',
-    'muted',
-    state === 'sent' ? 'sent, no response yet' : problem + caveat,
-  );
-  const item = element('li', { 'data-state': state }, text, ' ', statusLabel);
+  const item = element('li', { 'data-state': state }, text, ' ', element('span', 'muted', status));
   if (state !== 'sent') {
     const retry = smallButton('Retry safely', () => retryAppend(tracked));
     retry.title = 'The append has an idempotency key, so the log stores it only once.';
@@ -106,6 +97,7 @@ function outboxItem(tracked) {
 }
 
 export function startOutbox() {
+  startSharingWaits(refreshAppends);
   appendListeners.push(() => {
     setChildren(byId('outbox'), trackedAppends.filter(hasNoRow).toReversed().map(outboxItem));
   });

@@ -2,26 +2,25 @@
 
 /** @import { ResponseError } from '../../data/api.js' */
 /** @import { WriteConcern } from '../../data/responses.d.ts' */
-import { tokenListeners } from '../../data/api.js';
+import { NotSentError } from '../../data/api.js';
 import { append, refreshAppends } from '../../data/appends.js';
 import {
   health,
   isConnected,
-  isWritable,
   knownQuorum,
   mayAppend,
   nodesFor,
   onCluster,
 } from '../../data/cluster.js';
 import { endpointUrl } from '../../data/endpoint.js';
+import { attemptWrite } from '../../data/outcome.js';
 import { defaultW } from '../../data/setup.js';
 import { untilLogSampled } from '../../data/streams-log.js';
 import { parseTags } from '../../data/tag-filter.js';
-import { clusterStatus } from '../cluster/cluster-status.js';
 import { copyButton } from '../commands.js';
 import { formatCurl } from '../curl.js';
 import { byId, inputById, onSubmit, setData, setNote, setText } from '../dom.js';
-import { offerOtherToken } from '../forbidden.js';
+import { showWriteFailure } from '../forbidden.js';
 import { counted, number, shortened } from '../format.js';
 import { isAppendBlocked, startStreamsWarning } from './streams-warning.js';
 import { followEnd } from './table.js';
@@ -33,11 +32,6 @@ const CURL_SHOWN_MAX = 400;
 /** On touch devices Enter inserts a newline, because there is no Shift+Enter. */
 const hasNoShift = matchMedia('(pointer: coarse)');
 
-/**
- * The cluster mode in which the last append was rejected. The error is cleared once writes are
- * available again.
- */
-let rejectedInMode = '';
 /** The log length required by the next append; null for any. @type {number | null} */
 let expectedLength = null;
 
@@ -59,25 +53,16 @@ export function startComposer() {
     text.focus();
   });
   inputById('expected').addEventListener('change', expectLength);
-  byId('append').addEventListener('click', (event) => {
-    // Neither must a double click.
-    if (event.detail > 1 && text.value === '') event.preventDefault();
+  byId('composer').addEventListener('input', () => {
+    // The note refers to the previous values.
+    showFormNote('good', '');
+    showForm();
   });
-  // The note refers to the previous message, so clear it when the user types.
-  text.addEventListener('input', () => showFormNote('good', ''));
-  // It may also refer to the previous token.
-  tokenListeners.push((problem) => {
-    if (problem === null) showFormNote('good', '');
-  });
-  byId('composer').addEventListener('input', showForm);
   byId('w').addEventListener('change', () => setData(byId('w'), 'chosen', inputById('w').value));
   byId('curl-copy').append(' ', copyButton(curlOfForm, 'the command'));
-  byId('more-open').addEventListener('click', () => {
-    const isOpen = byId('more').hidden;
-    byId('more').hidden = !isOpen;
-    byId('more-open').setAttribute('aria-expanded', String(isOpen));
-  });
+  byId('more-open').addEventListener('click', toggleOptions);
   startStreamsWarning('composer', 'Allow appends anyway, and show their curl command', () => {
+    showFormNote('good', '');
     showAppendControls();
     refreshAppends();
   });
@@ -85,10 +70,19 @@ export function startComposer() {
     updateWriteConcernOptions();
     showForm();
     showAppendControls();
-    if (rejectedInMode !== '' && rejectedInMode !== clusterStatus().mode && isWritable())
-      showFormNote('good', '');
     refreshAppends();
   });
+}
+
+/** Closing the options resets them, so that no hidden option applies to an append. */
+function toggleOptions() {
+  const options = byId('more');
+  options.hidden = !options.hidden;
+  byId('more-open').setAttribute('aria-expanded', String(!options.hidden));
+  if (!options.hidden) return;
+  for (const select of options.querySelectorAll('select')) select.selectedIndex = 0;
+  for (const box of options.querySelectorAll('input')) box.checked = false;
+  expectLength();
 }
 
 function showAppendControls() {
@@ -144,31 +138,28 @@ async function submitForm() {
   followEnd(tags);
   showFormNote('good', '');
   showForm();
-  try {
+  const content = { messages: buildCopies(text, count), tags, w, expectedLength };
+  const outcome = await attemptWrite(async () => {
     await untilLogSampled();
-    if (isAppendBlocked('composer')) throw new Error('See the warning above.');
-    const content = { messages: buildCopies(text, count), tags, w, expectedLength };
-    const tracked = await append(content, wait === '' ? null : Number(wait));
-    if (tracked.seq === 0) return;
-    if (expectedLength !== null) expectedLength = tracked.seq;
-    if (count > 1) showFormNote('good', `Appended ${number(count)} messages.`);
-  } catch (error) {
-    const { message, status, logLength } = /** @type {ResponseError} */ (error);
-    showFormNote('bad', `Nothing was appended. ${message}`);
-    offerOtherToken(byId('composer-note'), error);
-    if (status === 503) rejectedInMode = clusterStatus().mode;
-    if (status === 507 && !isWritable()) rejectedInMode = 'full';
+    if (isAppendBlocked('composer')) throw new NotSentError(409, 'See the warning above.');
+    return append(content, wait === '' ? null : Number(wait));
+  });
+  // `append` throws only a rejection. The list above the form shows an unknown outcome.
+  if (outcome.status !== 'done') {
+    const { message, status, logLength } = /** @type {ResponseError} */ (outcome.error);
+    showWriteFailure(byId('composer-note'), `Nothing was appended. ${message}`, outcome);
     if (input.value === '') input.value = text;
     // The user now knows of the conflict, so expect the new length. `health` may still have the old one.
     if (status === 412 && expectedLength !== null) expectedLength = logLength ?? expectedLength;
-  } finally {
-    showForm();
+  } else if (outcome.value.seq > 0) {
+    if (expectedLength !== null) expectedLength = outcome.value.seq;
+    if (count > 1) showFormNote('good', `Appended ${number(count)} messages.`);
   }
+  showForm();
 }
 
 /** @param {'good' | 'bad'} kind @param {string} text */
 function showFormNote(kind, text) {
-  rejectedInMode = '';
   setNote(byId('composer-note'), text, kind);
 }
 
