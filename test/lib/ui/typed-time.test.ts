@@ -58,7 +58,7 @@ describe('a time typed in the web UI in Berlin', () => {
   for (const [text, problem, now] of PROBLEMS)
     it(`rejects ${text} with a reason`, () => assert.throws(() => resolve(text, now), problem));
 
-  for (const text of ['', 'never', '30 Feb 10:00', '3 Foo 2026', '10/20/2026', '10:00Z CET'])
+  for (const text of ['', 'never', '1M', '30 Feb 10:00', '3 Foo 2026', '10/20/2026', '10:00Z CET'])
     it(`returns null for "${text}"`, () => assert.equal(resolve(text), null));
 
   it('resolves each displayed instant of a year to itself', () => {

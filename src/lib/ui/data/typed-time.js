@@ -10,10 +10,12 @@ import { callApi } from './api.js';
 const CLOCK_TIMEOUT_MS = 8000;
 const MONTH_NAMES = 'jan feb mar apr may jun jul aug sep oct nov dec'.split(' ');
 /** `24 Dec`, `24 Sept 2026,` or `24/12/2026,`. Some browsers put `at` before the time of day. */
-const DISPLAYED_DATE =
-  /^(?:(\d\d?) ([a-z]{3})t?(?: (\d{4}))?|(\d\d)\/(\d\d)\/(\d{4}))(?:,| at)?(?= |$)/;
+const DISPLAYED_DATE = new RegExp(
+  String.raw`^(?:(\d\d?) (${MONTH_NAMES.join('|')})t?(?: (\d{4}))?|(\d\d)/(\d\d)/(\d{4}))(?:,| at)?(?= |$)`,
+  'i',
+);
 /** A zone name after the time of day, such as `CEST` or `GMT-5`. `parseTime` handles `UTC`. */
-const ZONE_NAME = /(?<time>.*:\d\d) (?!utc$)(?<zone>[a-z]{3,4}(?:[+-][\d:]+)?)$/;
+const ZONE_NAME = /(?<time>.*:\d\d) (?!utc$)(?<zone>[a-z]{3,4}(?:[+-][\d:]+)?)$/i;
 const zoneNames = new Intl.DateTimeFormat('en-GB', { timeZoneName: 'short' });
 
 /**
@@ -31,7 +33,7 @@ export async function resolveTypedTime(text) {
  * @param {string} text @param {number} now
  */
 export function parseTypedTime(text, now) {
-  const input = text.trim().toLowerCase().replace(/\s+/g, ' ');
+  const input = text.trim().replace(/\s+/g, ' ');
   const { time = input, zone = '' } = ZONE_NAME.exec(input)?.groups ?? {};
   const standard = rewriteDisplayedDate(time, now);
   const parsed = parseTime(standard, '', now);
@@ -46,7 +48,7 @@ export function parseTypedTime(text, now) {
     throw new Error('This time does not exist on that day, because the clocks go forward.');
   const occurrences = listOccurrences(at);
   const matches = occurrences.filter(
-    (one) => zone === '' || formatZone(one).toLowerCase() === zone,
+    (one) => zone === '' || formatZone(one) === zone.toUpperCase(),
   );
   if (matches.length === 1) return matches[0];
   const [first, second] = occurrences.map(formatZone);
@@ -65,7 +67,7 @@ function rewriteDisplayedDate(text, now) {
   const match = DISPLAYED_DATE.exec(text);
   if (match === null) return text;
   const year = match[3] ?? match[6] ?? new Date(now).getFullYear();
-  const month = match[5] ?? String(MONTH_NAMES.indexOf(match[2]) + 1);
+  const month = match[5] ?? String(MONTH_NAMES.indexOf(match[2].toLowerCase()) + 1);
   const date = `${year}-${month.padStart(2, '0')}-${(match[1] ?? match[4]).padStart(2, '0')}`;
   return text.replace(match[0], date);
 }
