@@ -91,6 +91,23 @@ describe('the event list', () => {
     ]);
   });
 
+  it("reports nothing when a secondary's web UI first switches to the master", async () => {
+    const { hear: reportHealth } = await open('fixed');
+    reportHealth({ ...LOG, nodeId: 's1' });
+    assert.deepEqual(reportHealth(master('ok', secondary('s1', 'Healthy'))), []);
+  });
+
+  it('reports the start and the end of a partition that another client has set', async () => {
+    const { hear: reportHealth } = await open('fixed');
+    reportHealth(master('ok'));
+    assert.deepEqual(reportHealth({ ...master('ok'), partitionedUntil: '2030-01-01T00:00:00Z' }), [
+      'Node master is taken down: it exchanges nothing with other nodes.',
+    ]);
+    assert.deepEqual(reportHealth(master('ok')), [
+      'Node master is brought back: its partition has ended.',
+    ]);
+  });
+
   it('reports members and read replicas that join or leave', async () => {
     const { hear: reportHealth } = await open('elected');
     const [a, b, c] = MEMBERS as [object, object, object];
@@ -141,10 +158,10 @@ describe('the event list', () => {
     const asMaster = { ...base, role: 'master', master: MEMBERS[1], quorum, secondaries: [] };
     assert.match(
       reportHealth(asMaster).join(),
-      /^Failover from a to b after .* without a master\. Meanwhile nothing was appended\.$/,
+      /^Failover from a to b after .* without a master\.$/,
     );
     assert.deepEqual(reportHealth({ ...follows('a'), length: 7 }), [
-      'Failover from b to a. Meanwhile 2 messages were appended.',
+      'Failover from b to a. Meanwhile the log grew by 2 messages.',
     ]);
   });
 });

@@ -40,10 +40,11 @@ export function listVoters(state) {
 
 /** Whether enough nodes are up for a quorum. @returns {'reached' | 'lost' | 'unknown'} */
 export function quorumState() {
-  const required = health?.quorum.required ?? 1;
-  const up = listVoters('up').length;
-  if (up >= required) return 'reached';
-  return up + listVoters('unknown').length < required ? 'lost' : 'unknown';
+  if (health === null) return 'unknown';
+  const { required, nodes } = health.quorum;
+  if (listVoters('up').length >= required) return 'reached';
+  const down = listVoters('taken-down').length + listVoters('stopped').length;
+  return nodes - down < required ? 'lost' : 'unknown';
 }
 
 /**

@@ -25,10 +25,17 @@ export const servingPort = Number(setup.port);
 /** `defaultW` is the write concern of an append that specifies none. */
 export const { defaultW = 'all', startedBy = 'other' } = setup;
 /**
- * The master's URL in this browser; empty if it is not configured, or if the serving node is the
- * master.
+ * The master's URL in this browser; empty if none is known that this browser can reach, or if the
+ * serving node is the master.
  */
-export const masterUrl = setup.masterUrl ? toBrowserUrl(setup.masterUrl).replace(/\/$/, '') : '';
+export const masterUrl = findMasterUrl();
+
+function findMasterUrl() {
+  if (!setup.masterUrl) return '';
+  const url = toBrowserUrl(setup.masterUrl).replace(/\/$/, '');
+  // A loopback address leads to the master only from its own machine.
+  return LOOPBACK.test(new URL(url).hostname) && !LOOPBACK.test(location.hostname) ? '' : url;
+}
 
 /**
  * Maps a node's cluster-internal URL to one that this browser can reach. If the web UI is open on

@@ -46,16 +46,13 @@ const FAILOVER_NOTICE_MS = 60_000;
 /** @typedef {keyof typeof MODE_ICONS} Mode */
 /** @typedef {{mode: Mode, summary: string, detail: string}} ClusterStatus */
 
-/** `1 message was`, `2 messages were` @param {number} count */
-function messagesWere(count) {
-  if (count <= 0) return 'nothing was';
-  return `${counted(count, 'message')} ${count === 1 ? 'was' : 'were'}`;
-}
-
 /** Describes a failover. @param {Failover} failover */
 export function failoverText({ from, to, gapMs, length, lengthBefore }) {
   const after = gapMs === 0 ? '' : ` after ${duration(gapMs)} without a master`;
-  return `Failover from ${from} to ${to}${after}. Meanwhile ${messagesWere(length - lengthBefore)} appended.`;
+  // The lengths show only the net change: a failover may also have lost appends.
+  const growth = length - lengthBefore;
+  const meanwhile = growth > 0 ? ` Meanwhile the log grew by ${counted(growth, 'message')}.` : '';
+  return `Failover from ${from} to ${to}${after}.${meanwhile}`;
 }
 
 /**
@@ -124,7 +121,8 @@ function nonMasterStatus({ role, master, members, quorum, reason, nodeId, logId,
       return { mode: 'read-only', summary: `${down} · writes unavailable`, detail };
     }
     if (stale !== undefined) return staleStatus;
-    const where = masterUrl === '' ? ' (set MASTER_URL to link to its web UI here)' : '';
+    const where =
+      masterUrl === '' ? ' (for a link, set MASTER_URL to its address in this browser)' : '';
     const detail = `It replicates the master's log. Send appends to the master${where}.`;
     return { mode: 'secondary', summary, detail };
   }
