@@ -46,23 +46,24 @@ describe('the cluster status in the web UI', { skip, concurrency: 2 }, () => {
       await set(3000);
       await shown.filter({ hasText: '3 s' }).waitFor();
       assert.equal(await slider.inputValue(), '3000');
+      await set(5000);
+      await page.locator('[aria-label="Delay, s2: 5 s"][aria-pressed="true"]').waitFor();
       await slider.scrollIntoViewIfNeeded();
       const { x, y, width, height } = (await slider.boundingBox()) ?? assert.fail();
       await page.mouse.move(x + width / 2, y + height / 2);
       await page.mouse.down();
-      await shown.filter({ hasText: '5 s' }).waitFor();
+      await shown.filter({ hasText: '4 s' }).waitFor();
       const nextPoll = () =>
         page.waitForResponse(
           (got) => got.request().method() === 'GET' && got.url().endsWith('s2/faults'),
         );
       await waitFor('the delay to be set', async () => {
-        return (await request(`${master.url}/secondaries/s2/faults`)).body.delayMs === 5000;
+        return (await request(`${master.url}/secondaries/s2/faults`)).body.delayMs === 4000;
       });
       await set(7000);
       await nextPoll();
       await nextPoll();
-      assert.equal(await slider.inputValue(), '5000');
-      assert.equal(await page.button('Delay, s2: 5 s').getAttribute('aria-pressed'), 'true');
+      assert.equal(await slider.inputValue(), '4000');
       await page.mouse.up();
       await shown.filter({ hasText: '7 s' }).waitFor();
     },

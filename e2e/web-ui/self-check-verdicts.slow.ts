@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { health, messages, setFaults } from '../../harness/support/http/client.ts';
-import { startCluster } from '../../harness/support/nodes/local.ts';
+import { startCluster, startDegraded, startElected } from '../../harness/support/nodes/local.ts';
+import { SHORT_ELECTION_TIMEOUT } from '../../harness/support/nodes/timeouts.ts';
 import { waitFor } from '../../harness/support/wait.ts';
 import { browserTest, MOCKED, open, skip } from '../../harness/ui/browser/browser.ts';
 import type { LogPage } from '../../harness/ui/browser/page.ts';
@@ -45,6 +46,23 @@ describe('the verdict of the self-check', { skip, concurrency: 3 }, () => {
       assert.equal(await page.locator('.step[data-state="failed"]').count(), 0);
     });
   }
+
+  browserTest('names a stopped node that is started too early', async (t) => {
+    const { master, startSecond } = await startDegraded(t, WITH_FAULTS.master);
+    const page = await open(t, master, { mode: 'degraded', tolerated: /(503|404).*\/faults/ });
+    await duringCheck(page, async () => {
+      await startSecond();
+      await page.untilCard('s2', /Healthy/);
+    });
+    assert.equal(await verdictOf(page), 'Interrupted: s2 was brought back before step 6');
+  });
+
+  browserTest('names a master that stops', async (t) => {
+    const [, master] = await startElected(t, SHORT_ELECTION_TIMEOUT);
+    const page = await open(t, master, { mode: 'ok', tolerated: /503|ERR_/ });
+    await duringCheck(page, () => master.stop('SIGKILL'));
+    assert.match(await verdictOf(page), new RegExp(`^Interrupted: ${master.id} (stopped|did not)`));
+  });
 
   browserTest('names a fault that another client sets during the check', async (t) => {
     const { master, s1 } = await startCluster(t, WITH_FAULTS);
