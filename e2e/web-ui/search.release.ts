@@ -8,12 +8,16 @@ import { waitFor } from '../../harness/support/wait.ts';
 import { browserTest, MOCKED, open, skip } from '../../harness/ui/browser/browser.ts';
 import type { LogPage } from '../../harness/ui/browser/page.ts';
 
-const FAILURE = { status: 500, headers: { [MOCKED]: 'true' }, json: { title: 'Disk error' } };
+const FAILURE = {
+  status: 500,
+  headers: { [MOCKED]: 'true' },
+  json: { type: '/problems/internal', title: 'Disk error' },
+};
 
 /** Blocks the requests of searches and filters. Returns a function that waits for the next one. */
 async function interceptReads(page: LogPage) {
   const blocked: Route[] = [];
-  await page.route(/\/messages\?(tags=|.*limit=5000$)/, (route) => void blocked.push(route));
+  await page.route(/\/messages\?.*(tags|before)=/, (route) => void blocked.push(route));
   return async () => {
     await waitFor('a read', () => blocked.length > 0);
     return blocked.shift() as Route;

@@ -5,7 +5,11 @@ import { range } from '../../../harness/support/range.ts';
 import { healthOf, openPage } from '../../../harness/ui/page.ts';
 
 const HEALTH = { nodeId: 's1', logId: 'L', epoch: 1, start: 1, length: 9, status: 'ok' };
-const PROBLEM = { title: 'A part of the log is damaged on this node', detail: 'seq 4 to 6' };
+const PROBLEM = {
+  type: '/problems/log-damaged',
+  title: 'A part of the log is damaged on this node',
+  detail: 'seq 4 to 6',
+};
 
 /** Loads the cache module with a node that cannot read seq 4 to 6 until `repair` is called. */
 async function open() {
@@ -13,8 +17,8 @@ async function open() {
   let isRepaired = false;
   const fetch = async (url: string) => {
     const { searchParams } = new URL(url);
-    const from = Number(searchParams.get('from'));
-    const to = from + Number(searchParams.get('limit')) - 1;
+    const from = Number(searchParams.get('from') ?? 1);
+    const to = from + Number(searchParams.get('limit') ?? 9) - 1;
     requests.push(`${from}-${to}`);
     if (!isRepaired && from <= 6 && to >= 4) return Response.json(PROBLEM, { status: 503 });
     const seqs = range(1, 9).slice(from - 1, to);

@@ -14,8 +14,7 @@ async function open(term: string, log?: string[]) {
       });
     }
     const { searchParams: query } = new URL(url);
-    const from = Number(query.get('from'));
-    const seqs = range(from, from + Number(query.get('limit')) - 1);
+    const seqs = range(Number(query.get('from') ?? 1), Number(query.get('before')) - 1);
     const lines = seqs.map((seq) => `${JSON.stringify({ seq, message: log[seq - 1] })}\n`);
     return new Response(lines.join(''));
   };

@@ -11,9 +11,10 @@ async function open() {
   const failures: number[] = [];
   const fetch = async (url: string) => {
     const { search, searchParams: query } = new URL(url);
-    requests.push(search.replace('?tags=a&', ''));
+    requests.push(search.slice(1).replace('tags=a&', ''));
     const status = failures.shift();
-    if (status !== undefined) return Response.json({ title: 'Rejected' }, { status });
+    if (status !== undefined)
+      return Response.json({ type: '/problems/any', title: 'Rejected' }, { status });
     const all = range(1, node.length).filter((seq) => seq % 2 === 0 && seq >= node.start);
     const seqs = query.has('last')
       ? all.slice(-Number(query.get('last')))

@@ -1,7 +1,7 @@
 /** Loads and caches the messages in view, and searches the log. */
 
 /** @import { JsonToken } from './json-tokens.js' */
-import { callApi, isAuthorized, readLines } from './api.js';
+import { callApi, isAuthorized, ResponseError, readLines } from './api.js';
 import { health, isConnected, logStart } from './cluster.js';
 import { isJsonContainer, jsonTokens, sliceTokens } from './json-tokens.js';
 
@@ -10,6 +10,8 @@ const EXCERPT_LENGTH = 400;
 const CACHE_SIZE_MAX = 5000;
 /** The timeout for loading the messages in view, in ms. */
 const LOAD_TIMEOUT_MS = 10_000;
+/** A read is sent at most this many times if its response is interrupted. */
+const READ_ATTEMPTS_MAX = 3;
 /** The number of messages that a search reads per request. */
 const SEARCH_STEP = 5000;
 /** How often a search reports its progress within one request, in ms. */
@@ -92,7 +94,7 @@ export async function loadMessages(from, to) {
     if (message.version !== cacheVersion) return;
     for (const listener of loadListeners) listener(message.text);
   };
-  await eachMessage(`from=${first}&limit=${last - first + 1}`, keep, options);
+  await eachMessage(`limit=${last - first + 1}`, keep, { ...options, from: first });
   if (messageCache.size > CACHE_SIZE_MAX) {
     for (const seq of messageCache.keys()) if (seq < from || seq > to) messageCache.delete(seq);
   }
@@ -113,18 +115,61 @@ export function cutExcerpt(message, first) {
   return { ...message, text, tokens };
 }
 
+/** @typedef {{from?: number, accept?: string, signal?: AbortSignal}} ReadOptions */
+
 /**
- * Streams messages line by line, so that only one long message is in memory at a time. Epochs are
- * available only with `text/event-stream`. Returns the response headers. Rejects if NDJSON is incomplete.
- * @param {string} query @param {(message: CachedMessage) => void} onMessage
- * @param {{accept?: string, signal?: AbortSignal}} [options]
+ * Requests the retained messages from a seq on. Retention can pass that seq at any time, so no
+ * reported start of the log is safe to send. A read without `from` begins at the current start.
+ * @param {string} query without `from` @param {ReadOptions} options
+ */
+export async function requestRetained(query, { from = 0, ...options }) {
+  try {
+    if (from > logStart()) return await callApi(`/messages?from=${from}&${query}`, options);
+  } catch (error) {
+    if (!(error instanceof ResponseError && error.problem === 'trimmed')) throw error;
+  }
+  return callApi(`/messages?${query}`, options);
+}
+
+/** Removes the trimmed messages from a list in log order, and returns it. @param {CachedMessage[]} messages */
+export function dropTrimmed(messages) {
+  const firstRetained = messages.findIndex(({ seq }) => seq >= logStart());
+  messages.splice(0, firstRetained < 0 ? messages.length : firstRetained);
+  return messages;
+}
+
+/**
+ * Streams retained messages, each once and in log order. Returns the response headers. A node aborts
+ * a response that retention overtakes, so an interrupted read is retried.
+ * @param {string} query without `from` @param {(message: CachedMessage) => void} onMessage
+ * @param {ReadOptions} [options]
  */
 export async function eachMessage(query, onMessage, options = {}) {
   const version = cacheVersion;
-  const response = await callApi(`/messages?${query}`, {
-    accept: 'application/x-ndjson',
-    ...options,
-  });
+  let nextSeq = options.from ?? 0;
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      const response = await requestRetained(query, { accept: 'application/x-ndjson', ...options });
+      await parseMessages(response, version, (message) => {
+        if (message.seq < nextSeq) return;
+        nextSeq = message.seq + 1;
+        onMessage(message);
+      });
+      return response.headers;
+    } catch (error) {
+      const isInterrupted = !(error instanceof ResponseError || options.signal?.aborted);
+      if (!isInterrupted || attempt === READ_ATTEMPTS_MAX) throw error;
+    }
+  }
+}
+
+/**
+ * Parses line by line, so that only one long message is in memory at a time. Epochs are available
+ * only with `text/event-stream`. Rejects if NDJSON is incomplete.
+ * @param {Response} response @param {string} version the `cacheVersion` before the request
+ * @param {(message: CachedMessage) => void} onMessage
+ */
+async function parseMessages(response, version, onMessage) {
   /** @type {EpochInfo | null} */
   let last = null;
   let lastSeq = 0;
@@ -142,7 +187,6 @@ export async function eachMessage(query, onMessage, options = {}) {
   }
   if (lastSeq < Number(response.headers.get('log-last-seq')))
     throw new Error('the response was interrupted');
-  return response.headers;
 }
 
 /**
@@ -181,7 +225,7 @@ export async function searchLog(term, signal, onProgress) {
       reportedAt = performance.now();
       onProgress([], (end - to + message.seq - from) / total);
     };
-    await eachMessage(`from=${from}&limit=${to - from + 1}`, collectMatch, { signal });
+    await eachMessage(`before=${to + 1}`, collectMatch, { from, signal });
     const newest = found.slice(count - MATCHES_MAX);
     count += newest.length;
     onProgress(newest, (end - from + 1) / total);

@@ -1,7 +1,7 @@
 /** A text search over the whole log, with its progress and its outcome. */
 
 /** @import { CachedMessage } from './message-cache.js' */
-import { searchLog } from './message-cache.js';
+import { dropTrimmed, searchLog } from './message-cache.js';
 
 /** A search fails if the node sends no message for this long, in ms. */
 const SEARCH_STALL_MS = 30_000;
@@ -10,8 +10,8 @@ export class LogSearch {
   term;
   /** @type {'pending' | 'running' | 'finished' | 'stopped' | 'failed'} */
   state = 'pending';
-  /** The matches so far, in log order. @type {CachedMessage[]} */
-  matches = [];
+  /** @type {CachedMessage[]} */
+  #matches = [];
   /** The fraction of the log that has been searched, from 0 to 1. */
   share = 0;
   /** Why the search failed. */
@@ -21,6 +21,11 @@ export class LogSearch {
   /** @param {string} term */
   constructor(term) {
     this.term = term;
+  }
+
+  /** The retained matches so far, in log order. */
+  get matches() {
+    return dropTrimmed(this.#matches);
   }
 
   get isActive() {
@@ -36,7 +41,7 @@ export class LogSearch {
       await searchLog(this.term, this.#abort.signal, (found, share) => {
         clearTimeout(timer);
         timer = setTimeout(giveUp, SEARCH_STALL_MS);
-        this.matches.unshift(...found);
+        this.#matches.unshift(...found);
         this.share = share;
         onProgress();
       });

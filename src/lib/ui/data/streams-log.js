@@ -4,9 +4,9 @@
  * few others, so its cost does not depend on the size of the log.
  */
 
-import { callApi, isAuthorized, tokenListeners } from './api.js';
+import { isAuthorized, tokenListeners } from './api.js';
 import { health, isConnected, logStart, onCluster } from './cluster.js';
-import { isDamaged, loadListeners, messageCache } from './message-cache.js';
+import { isDamaged, loadListeners, messageCache, requestRetained } from './message-cache.js';
 import { throttled } from './throttle.js';
 
 /** The prefix of every message of a gateway, in any format version (`streams/commands.ts`). */
@@ -108,10 +108,8 @@ async function sampleLog(distances) {
 
 /** The first characters of a message, still JSON-escaped. @param {number} seq */
 async function prefixOfMessage(seq) {
-  // A read without `from` starts at the first retained message, even after a concurrent trim.
-  const from = seq <= logStart() ? '' : `from=${seq}&`;
   const signal = AbortSignal.timeout(SAMPLE_TIMEOUT_MS);
-  const reader = (await callApi(`/messages?${from}limit=1`, { signal })).body?.getReader();
+  const reader = (await requestRetained('limit=1', { from: seq, signal })).body?.getReader();
   /** @type {number[]} */
   const bytes = [];
   while (bytes.length < SAMPLE_BYTES) {

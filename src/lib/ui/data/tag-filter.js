@@ -7,7 +7,7 @@
 /** @import { CachedMessage } from './message-cache.js' */
 import { ResponseError } from './api.js';
 import { health, logStart } from './cluster.js';
-import { cacheVersion, cutExcerpt, eachMessage } from './message-cache.js';
+import { cacheVersion, cutExcerpt, dropTrimmed, eachMessage } from './message-cache.js';
 
 /** The number of matches that a new filter shows. */
 const FIRST_MATCHES = 500;
@@ -43,10 +43,10 @@ export function filterOfQuery(query) {
 
 export class FilteredLog {
   alternatives;
-  /** The newest matches, in log order. @type {CachedMessage[]} */
-  matches = [];
-  /** Whether the log has matches before these. */
-  hasOlder = false;
+  /** @type {CachedMessage[]} */
+  #matches = [];
+  /** The seq of the newest match before `matches`; 0 if there is none. */
+  #olderSeq = 0;
   /** Why the last load failed; empty if it succeeded. */
   problem = '';
   #wanted = FIRST_MATCHES;
@@ -62,6 +62,16 @@ export class FilteredLog {
     this.alternatives = alternatives;
   }
 
+  /** The newest retained matches, in log order. */
+  get matches() {
+    return dropTrimmed(this.#matches);
+  }
+
+  /** Whether the log has matches before `matches`. */
+  get hasOlder() {
+    return this.#olderSeq >= logStart();
+  }
+
   /** Whether the matches are missing, or may have been truncated. */
   get needsReload() {
     return !this.#isInvalid && this.#version !== cacheVersion;
@@ -69,9 +79,8 @@ export class FilteredLog {
 
   /** Whether `load` has work to do. */
   get isBehind() {
-    const isTrimmed = (this.matches[0]?.seq ?? Number.POSITIVE_INFINITY) < logStart();
     const hasGrown = (health?.length ?? 0) > this.#scannedTo;
-    return this.needsReload || (!this.#isInvalid && (isTrimmed || hasGrown));
+    return this.needsReload || (!this.#isInvalid && hasGrown);
   }
 
   /** Whether a message with these tags matches. @param {string[]} tags */
@@ -95,15 +104,13 @@ export class FilteredLog {
     const wanted = this.#wanted;
     try {
       const from = this.#scannedTo + 1;
-      const mayContinue = !this.needsReload && from >= logStart();
-      const added = mayContinue ? await this.#read(`from=${from}&limit=${wanted}`) : null;
+      const added = this.needsReload ? null : await this.#read(`limit=${wanted}`, from);
       const isComplete = added !== null && added.found.length < wanted;
       // One extra match shows whether there are older ones.
       const { found, scannedTo } = isComplete ? added : await this.#read(`last=${wanted + 1}`);
-      const kept = isComplete ? this.matches.filter(({ seq }) => seq >= logStart()) : [];
-      const hadOlder = isComplete && this.hasOlder && kept.length === this.matches.length;
-      this.hasOlder = hadOlder || kept.length + found.length > wanted;
-      this.matches = [...kept, ...found].slice(-wanted);
+      const known = isComplete ? [...this.#matches, ...found] : found;
+      this.#olderSeq = known.at(-wanted - 1)?.seq ?? (isComplete ? this.#olderSeq : 0);
+      this.#matches = known.slice(-wanted);
       this.#version = wanted === this.#wanted ? version : null;
       // Behind a load balancer, the response may come from a node with a shorter log.
       this.#scannedTo = isComplete ? Math.max(scannedTo, from - 1) : scannedTo;
@@ -114,15 +121,15 @@ export class FilteredLog {
     }
   }
 
-  /** @param {string} range */
-  async #read(range) {
+  /** @param {string} range @param {number} [from] */
+  async #read(range, from = 0) {
     /** @type {CachedMessage[]} */
     const found = [];
     const signal = AbortSignal.any([this.#abort.signal, AbortSignal.timeout(MATCHES_TIMEOUT_MS)]);
     const headers = await eachMessage(
       `${filterQuery(this.alternatives)}&${range}`,
       (message) => found.push(cutExcerpt(message, 0)),
-      { signal },
+      { from, signal },
     );
     return { found, scannedTo: Number.parseInt(headers.get('log-position') ?? '0', 10) };
   }
