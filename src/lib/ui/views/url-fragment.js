@@ -26,6 +26,23 @@ export function onFragment(listener) {
   listener(location.hash.slice(1));
 }
 
+/**
+ * Like `onFragment`, for the rows that the log shows. A visit to a consumer's view does not call the
+ * listener, so the log is found as it was left.
+ * @param {(fragment: string) => void} listener
+ */
+export function onLogFragment(listener) {
+  let logFragment = '';
+  let isLogShown = true;
+  onFragment((fragment) => {
+    const isReturn = !isLogShown && fragment === logFragment;
+    isLogShown = parseConsumerName(fragment) === '';
+    if (!isLogShown || isReturn) return;
+    logFragment = fragment;
+    listener(fragment);
+  });
+}
+
 /** The search term in a fragment; empty if there is none. @param {string} fragment */
 export function parseSearchTerm(fragment) {
   return new URLSearchParams(fragment).get('search') ?? '';

@@ -1,11 +1,12 @@
 /** The field that filters the table by tags, its status bar, and the tag buttons that fill it in. */
 
+import { tokenListeners } from '../../data/api.js';
 import { readObstacle } from '../../data/message-cache.js';
 import { FilteredLog, filterOfQuery, filterQuery, parseFilter } from '../../data/tag-filter.js';
 import { sleep } from '../../data/throttle.js';
 import { announce, byId, element, inputById, onSubmit, setData, setText } from '../dom.js';
 import { counted, number } from '../format.js';
-import { onFragment, parseSearchTerm, setFragment } from '../url-fragment.js';
+import { onLogFragment, parseSearchTerm, setFragment } from '../url-fragment.js';
 
 /** The pause after a load of matches, and after a failed one, in ms. */
 const LOAD_PAUSE_MS = 100;
@@ -15,10 +16,7 @@ const FAILURE_PAUSE_MS = 1000;
 export let filtered = null;
 /** The filter whose matches are being loaded. @type {FilteredLog | null} */
 let loading = null;
-/** @type {(keepInView?: number) => void} */
 let onFilterMatches = () => {};
-/** The seq that was the oldest match when the user requested older ones. @type {number | undefined} */
-let oldestShown;
 
 /** Filters the table, and adds a history entry. @param {string[][]} alternatives empty for no filter */
 export function setFilter(alternatives) {
@@ -29,28 +27,27 @@ export function setFilter(alternatives) {
 function applyFilter(alternatives) {
   filtered?.close();
   filtered = alternatives.length === 0 ? null : new FilteredLog(alternatives);
-  oldestShown = undefined;
   inputById('filter-tags').value = alternatives.map((tags) => tags.join()).join(' ');
   showFilterStatus();
 }
 
 /**
  * Loads the matches if they are out of date. The redraw afterwards calls this again.
- * @param {boolean} isFollowing whether to load new matches, which would move the rows in view
+ * @param {boolean} isAtEnd whether to load new matches, which replace the oldest rows
  */
-export async function refreshMatches(isFollowing) {
+export async function refreshMatches(isAtEnd) {
   const current = filtered;
   showFilterStatus();
   if (current === null || current === loading || readObstacle() !== '') return;
   const isReload = current.needsReload;
-  if (!isReload && !(isFollowing && current.isBehind)) return;
+  const isWanted = isAtEnd || current.problem !== '';
+  if (!isReload && !(isWanted && current.isBehind)) return;
   loading = current;
   await current.load();
   if (current !== filtered) return;
   showFilterStatus();
   if (isReload && current.problem === '') announce(byId('filter-status').textContent ?? '');
-  onFilterMatches(isReload ? oldestShown : undefined);
-  if (isReload) oldestShown = undefined;
+  onFilterMatches();
   await sleep(current.problem === '' ? LOAD_PAUSE_MS : FAILURE_PAUSE_MS);
   if (loading === current) loading = null;
   onFilterMatches();
@@ -97,8 +94,11 @@ export function tagButton(tag) {
   return button;
 }
 
-/** @param {typeof onFilterMatches} onMatches called when the matches may have changed */
-export function startFilterBar(onMatches) {
+/**
+ * @param {() => void} onMatches called when the matches may have changed
+ * @param {(seq: number) => void} scrollToSeq
+ */
+export function startFilterBar(onMatches, scrollToSeq) {
   onFilterMatches = onMatches;
   const input = inputById('filter-tags');
   onSubmit('filter', () => setFilter(parseFilter(input.value)));
@@ -110,9 +110,12 @@ export function startFilterBar(onMatches) {
     input.focus();
   });
   byId('filter-older').addEventListener('click', () => {
-    oldestShown = filtered?.matches[0]?.seq;
     filtered?.wantOlder();
-    onFilterMatches();
+    scrollToSeq(filtered?.matches[0]?.seq ?? 0);
+  });
+  // A filter that the node has rejected is not retried with the same token.
+  tokenListeners.push(() => {
+    if (filtered?.problem) applyFilter(filtered.alternatives);
   });
   // The link would replace the filter in the URL.
   byId('skip').addEventListener('click', (event) => {
@@ -120,5 +123,7 @@ export function startFilterBar(onMatches) {
     byId('text').focus();
   });
   // A search and a filter exclude each other, also in a URL that has both.
-  onFragment((fragment) => applyFilter(parseSearchTerm(fragment) ? [] : filterOfQuery(fragment)));
+  onLogFragment((fragment) =>
+    applyFilter(parseSearchTerm(fragment) ? [] : filterOfQuery(fragment)),
+  );
 }

@@ -2,9 +2,10 @@
 
 /** @import { NodeView } from '../../data/cluster.js' */
 /** @import { CachedMessage } from '../../data/message-cache.js' */
-import { callApi } from '../../data/api.js';
+import { callApi, ResponseError } from '../../data/api.js';
 import { mastersByEpoch, messageState, nodeViews, STATE_LABELS } from '../../data/cluster.js';
 import { isDamaged, messageCache } from '../../data/message-cache.js';
+import { sleep } from '../../data/throttle.js';
 import { copyButton } from '../commands.js';
 import { showConsumerStates } from '../consumers/message-states.js';
 import { element, setAttributes, setData, setText } from '../dom.js';
@@ -22,6 +23,8 @@ const ROW_TAGS_MAX = 3;
 const TAG_CHARACTER_PX = 7;
 /** The padding of a tag, and the gap to the next. */
 const TAG_PADDING_PX = 20;
+/** The pause before a failed read of rows or of a message is retried, in ms. */
+export const REREAD_PAUSE_MS = 1000;
 
 /** The seq of the message that was last opened in the panel. */
 let openedSeq = 0;
@@ -107,6 +110,7 @@ function stateOn({ id, progress, isUnreachable }, seq) {
 export async function showMessage(seq, ...actions) {
   openedSeq = seq;
   const fullText = element('pre', { class: 'full-text', tabindex: 0, dir: 'auto' });
+  const failure = element('p', { class: 'note', 'data-kind': 'bad' });
   fullText.append(element('span', 'muted', 'Loading…'));
   const tagList = element('p', 'chips');
   const about = element('p', 'note');
@@ -124,7 +128,7 @@ export async function showMessage(seq, ...actions) {
   };
   const content = [about, fullText, tools, tagList, nodeStates, consumerStates];
   openPanel(`Message ${number(seq)}`, content, refresh);
-  try {
+  const load = async () => {
     const { message, time, tags = [] } = await (await callApi(`/messages/${seq}`)).json();
     tagList.append(...tags.map(tagButton));
     showConsumerStates(consumerStates, seq, tags);
@@ -134,9 +138,17 @@ export async function showMessage(seq, ...actions) {
     setText(about, `${counted(message.length, 'character')}${at}${under}`);
     const copy = copyButton(() => message, `message ${seq}`);
     tools.append(copy, ...showFullText(fullText, message));
-  } catch (error) {
-    // In the box, the error would look like the text of the message.
-    const text = `Cannot load the message: ${/** @type {Error} */ (error).message}`;
-    fullText.replaceWith(element('p', { class: 'note', 'data-kind': 'bad' }, text));
+    failure.replaceWith(fullText);
+  };
+  while (about.isConnected) {
+    try {
+      return await load();
+    } catch (error) {
+      // In the box, the error would look like the text of the message.
+      fullText.replaceWith(failure);
+      setText(failure, `Cannot load the message: ${/** @type {Error} */ (error).message}`);
+      if (error instanceof ResponseError && error.problem === 'trimmed') return;
+    }
+    await sleep(REREAD_PAUSE_MS);
   }
 }

@@ -5,7 +5,7 @@ import { MATCHES_MAX, readObstacle } from '../../data/message-cache.js';
 import { LogSearch } from '../../data/search.js';
 import { announce, byId, inputById, onSubmit, setData, setText } from '../dom.js';
 import { counted, number } from '../format.js';
-import { onFragment, parseSearchTerm, setFragment } from '../url-fragment.js';
+import { onLogFragment, parseSearchTerm, setFragment } from '../url-fragment.js';
 
 /** Null while the table shows no search. @type {LogSearch | null} */
 export let activeSearch = null;
@@ -17,10 +17,14 @@ export function setSearch(term) {
   else if (activeSearch !== null) setFragment('');
 }
 
-/** Runs a pending search once the log is readable. A search from the URL starts before that. */
+/**
+ * Updates the number of matches, which retention lowers. Runs a pending search once the log is
+ * readable: a search from the URL starts before that.
+ */
 export async function refreshSearch() {
   const search = activeSearch;
-  if (search?.state !== 'pending') return;
+  if (search === null) return;
+  if (search.state !== 'pending') return setText(byId('found'), searchStatusText(search));
   const showProgress = () => {
     if (search !== activeSearch) return;
     showSearchStatus(search);
@@ -84,6 +88,14 @@ export function showResult(text, kind = '', isProgress = false) {
   for (const id of ['progress', 'found-again', 'found-stop']) byId(id).hidden = true;
 }
 
+/**
+ * Shows a note on the position in the log, unless the bar shows a search.
+ * @param {string} text empty to remove the note
+ */
+export function showPositionNote(text) {
+  if (activeSearch === null) showResult(text);
+}
+
 /** @param {() => void} onProgress called when the matches or the state of the search change */
 export function startSearchBar(onProgress) {
   onSearchProgress = onProgress;
@@ -104,7 +116,7 @@ export function startSearchBar(onProgress) {
     if (wasPending) showSearchStatus(activeSearch);
     onProgress();
   });
-  onFragment((fragment) => {
+  onLogFragment((fragment) => {
     const term = parseSearchTerm(fragment);
     activeSearch?.stop();
     activeSearch = term === '' ? null : new LogSearch(term);

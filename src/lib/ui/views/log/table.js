@@ -1,7 +1,7 @@
 /**
  * The log as a virtualized table: one row per message, one column per node. Only the rows in view
  * are rendered and all have the same height, so the cost does not depend on the log length. The
- * table follows the tail while it is scrolled to the end. A search or a tag filter limits the rows
+ * table follows the tail once it is scrolled to the end. A search or a tag filter limits the rows
  * to its matches; starting one ends the other.
  */
 
@@ -10,13 +10,15 @@ import { appendListeners } from '../../data/appends.js';
 import { health, isConnected, logStart, nodeViews, onCluster } from '../../data/cluster.js';
 import {
   invalidateCache,
+  loadListeners,
   loadMessages,
   messageCache,
   readObstacle,
 } from '../../data/message-cache.js';
+import { sleep } from '../../data/throttle.js';
 import { byId, element, setChildren, setData, setText, smallButton } from '../dom.js';
 import { number } from '../format.js';
-import { onFragment, setFragment } from '../url-fragment.js';
+import { onFragment, onLogFragment, setFragment } from '../url-fragment.js';
 import { showHeaders } from './column-headers.js';
 import {
   emptyFilterText,
@@ -26,14 +28,22 @@ import {
   startFilterBar,
 } from './filter-bar.js';
 import { startGoTo } from './go-to.js';
-import { Row, showMessage } from './row.js';
+import { REREAD_PAUSE_MS, Row, showMessage } from './row.js';
 import {
   activeSearch,
   emptySearchText,
   refreshSearch,
   setSearch,
+  showPositionNote,
   startSearchBar,
 } from './search-bar.js';
+import {
+  anchorAt,
+  ignoreScrollTop,
+  isScrolledToEnd,
+  positionRows,
+  tableAnchor,
+} from './table-position.js';
 
 /** The height of a row with one line. */
 const ROW_PX = 34;
@@ -41,10 +51,6 @@ const ROW_PX = 34;
 const STACKED_ROW_PX = 48;
 /** Tags move below the text if they would take more than this share of the message column. */
 const INLINE_TAGS_SHARE_MAX = 0.3;
-/** Browsers limit the height of an element to about this. A longer log scrolls in larger steps. */
-const HEIGHT_MAX_PX = 15_000_000;
-/** Extra rows rendered above and below the viewport. */
-const OVERSCAN_ROWS = 4;
 
 /** @type {Map<number, Row>} */
 let rows = new Map();
@@ -52,9 +58,10 @@ let rows = new Map();
 const [spaceAbove, spaceBelow] = [0, 1].map(() =>
   element('tr', { class: 'space', 'aria-hidden': 'true' }, element('td', { colspan: 3 })),
 );
-/** Whether the table follows the tail of the log. */
-let isFollowing = true;
-let lastTopPx = 0;
+/** The anchor whose trim has been reported. @type {typeof tableAnchor} */
+let trimmedAnchor = null;
+/** The row that last had the focus. */
+let focusedSeq = 0;
 let isReading = false;
 let nextFrame = 0;
 let rowPx = ROW_PX;
@@ -75,26 +82,21 @@ function seqAt(index) {
   return listedRows()?.[index].seq ?? logStart() + index;
 }
 
-/** @param {number} seq */
+/** The index of a message's row, or where that row would be. @param {number} seq */
 function findRowIndex(seq) {
-  return listedRows()?.findIndex((match) => match.seq === seq) ?? seq - logStart();
+  const matches = listedRows();
+  return matches === null
+    ? seq - logStart()
+    : matches.findLastIndex((match) => match.seq < seq) + 1;
 }
 
-/** The index range of the rows to render, and their position. */
-function visibleRange() {
-  const box = byId('scroll');
-  const count = rowCount();
-  const viewPx = box.clientHeight - byId('heads').offsetHeight;
-  const fullPx = count * rowPx;
-  const heightPx = Math.min(count * rowPx, HEIGHT_MAX_PX);
-  const scale = heightPx === fullPx ? 1 : (fullPx - viewPx) / (heightPx - viewPx);
-  // The number of rows may have shrunk.
-  const scrolledPx = Math.min(box.scrollTop, Math.max(0, heightPx - viewPx));
-  const topPx = scrolledPx * scale;
-  const first = Math.max(0, Math.floor(topPx / rowPx) - OVERSCAN_ROWS);
-  const end = Math.min(count, Math.ceil((topPx + viewPx) / rowPx) + OVERSCAN_ROWS);
-  const abovePx = scrolledPx - (topPx - first * rowPx);
-  return { first, end, abovePx, heightPx, scale, viewPx };
+/** The seq of the row that is nearest to an index. @param {number} index */
+function seqNear(index) {
+  return seqAt(Math.min(Math.max(0, index), rowCount() - 1));
+}
+
+function findFocusedRow() {
+  return [...rows.values()].find(({ root }) => root.contains(document.activeElement));
 }
 
 /** Puts the tags of all rows beside or below their text. Returns true if the row height has changed. */
@@ -103,17 +105,9 @@ function layOutTags() {
   const isStacked = tagsPxMax > INLINE_TAGS_SHARE_MAX * byId('message-head').offsetWidth;
   const nextPx = isStacked ? STACKED_ROW_PX : ROW_PX;
   if (nextPx === rowPx) return false;
-  const box = byId('scroll');
-  const { viewPx, heightPx: heightBeforePx } = visibleRange();
-  const middle = (box.scrollTop + viewPx / 2) / Math.max(1, heightBeforePx);
   rowPx = nextPx;
   setData(byId('log'), 'tags', isStacked ? 'below' : 'beside');
   byId('log').style.setProperty('--row-height', `${rowPx}px`);
-  // Keep the same message in the middle of the view.
-  const { heightPx } = visibleRange();
-  spaceBelow.style.height = `${heightPx}px`;
-  box.scrollTop = middle * heightPx - viewPx / 2;
-  lastTopPx = 0;
   return true;
 }
 
@@ -127,42 +121,62 @@ function showTable() {
   const isEmpty = health === null || rowCount() === 0;
   setText(byId('no-rows'), isEmpty ? emptyTableText() : '');
   if (health === null || byId('log').hidden) return;
+  showHeaders(nodeViews());
+  positionRows({ count: rowCount(), rowPx, seqAt, indexOf: findRowIndex }, drawRows);
+  reportTrimmedAnchor();
+  byId('table').ariaRowCount = String(rowCount() + 1);
+  const length = health.length;
+  // The column is as wide as the longest seq.
+  byId('log').style.setProperty('--seq-length', String(number(length + 1).length));
+  setText(byId('next'), health?.status === 'recovering' ? '?' : number(length + 1));
+  const isAtEnd = isScrolledToEnd();
+  byId('latest').hidden = isAtEnd || activeSearch !== null;
+  setText(byId('latest'), `↓ Jump to latest, ${number(length)}`);
+  readRows();
+  refreshMatches(isAtEnd);
+  if (layOutTags()) showTable();
+}
+
+/** @type {Parameters<typeof positionRows>[1]} */
+function drawRows(first, end, abovePx, belowPx) {
   const nodes = nodeViews();
-  showHeaders(nodes);
-  const box = byId('scroll');
-  // Set the height first, so that scrolling reaches the new end.
-  const { heightPx, viewPx } = visibleRange();
-  if (isFollowing && heightPx > viewPx) {
-    spaceBelow.style.height = `${heightPx}px`;
-    box.scrollTop = heightPx;
-  }
-  const { first, end, abovePx } = visibleRange();
+  const focused = findFocusedRow();
   /** @type {Map<number, Row>} */
   const next = new Map();
   for (let i = first; i < end; i += 1) {
     const seq = seqAt(i);
     const row = rows.get(seq) ?? new Row(seq);
     row.show(nodes, listedRows()?.[i] ?? messageCache.get(seq), activeSearch?.term ?? '');
-    row.button.tabIndex = i === end - 1 ? 0 : -1;
+    row.root.classList.toggle('aim', seq === tableAnchor?.seq && tableAnchor.isAimed);
     row.root.ariaRowIndex = String(i + 2);
     next.set(seq, row);
   }
   rows = next;
-  const shown = [...rows.values()].map(({ root }) => root);
-  setChildren(byId('rows'), [spaceAbove, ...shown, spaceBelow]);
+  const shown = [...rows.values()];
+  setChildren(byId('rows'), [spaceAbove, ...shown.map(({ root }) => root), spaceBelow]);
   spaceAbove.style.height = `${abovePx}px`;
-  spaceBelow.style.height = `${Math.max(0, heightPx - abovePx - shown.length * rowPx)}px`;
-  if (isFollowing) box.scrollTop = heightPx;
-  byId('table').ariaRowCount = String(rowCount() + 1);
-  const length = health.length;
-  // The column is as wide as the longest seq.
-  byId('log').style.setProperty('--seq-length', String(number(length + 1).length));
-  setText(byId('next'), health?.status === 'recovering' ? '?' : number(length + 1));
-  byId('latest').hidden = isFollowing || activeSearch !== null;
-  setText(byId('latest'), `↓ Jump to latest, ${number(length)}`);
-  readRows(first, end).catch(() => {});
-  refreshMatches(isFollowing);
-  if (layOutTags()) showTable();
+  spaceBelow.style.height = `${belowPx}px`;
+  const tabStop = updateTabStop();
+  if (focused !== undefined && focused !== tabStop) tabStop?.button.focus({ preventScroll: true });
+}
+
+/** The rows are one tab stop. It stays with the focus, or else Tab would reach another row. */
+function updateTabStop() {
+  focusedSeq = findFocusedRow()?.seq ?? focusedSeq;
+  const shown = [...rows.values()];
+  const rowInView = tableAnchor === null ? shown.at(-1) : (rows.get(tableAnchor.seq) ?? shown[0]);
+  const tabStop = rows.get(focusedSeq) ?? rowInView;
+  for (const row of shown) row.button.tabIndex = row === tabStop ? 0 : -1;
+  return tabStop;
+}
+
+function reportTrimmedAnchor() {
+  if (tableAnchor === null || tableAnchor === trimmedAnchor || tableAnchor.seq >= logStart())
+    return;
+  trimmedAnchor = tableAnchor;
+  showPositionNote(
+    `Seq ${number(tableAnchor.seq)} has been trimmed. The list moved to the oldest retained messages.`,
+  );
 }
 
 function emptyTableText() {
@@ -176,31 +190,32 @@ function emptyTableText() {
 
 /**
  * Loads the missing messages in view, one request at a time. The redraw afterwards loads the next
- * range.
- * @param {number} first @param {number} end
+ * range, or retries this one.
  */
-async function readRows(first, end) {
-  if (isReading || listedRows() !== null || end <= first || !isConnected || !isAuthorized()) return;
+async function readRows() {
+  if (isReading || listedRows() !== null || rows.size === 0 || !isConnected || !isAuthorized())
+    return;
+  const seqs = [...rows.keys()];
   isReading = true;
-  try {
-    if (await loadMessages(seqAt(first), seqAt(end - 1))) requestTable();
-  } finally {
-    isReading = false;
-  }
+  const needsRedraw = await loadMessages(seqs[0], seqs[seqs.length - 1]).catch(async () => {
+    await sleep(REREAD_PAUSE_MS);
+    return true;
+  });
+  isReading = false;
+  if (needsRedraw) requestTable();
 }
 
-/** Scrolls a message, or the nearest one, to the middle of the table. @param {number} seq */
+/** Scrolls a message, or the nearest one, to the middle of the table, and stays there. @param {number} seq */
 function goToSeq(seq) {
-  if (rowCount() === 0) return undefined;
-  const index = Math.min(Math.max(0, findRowIndex(seq)), rowCount() - 1);
-  isFollowing = false;
-  const { scale, viewPx, heightPx } = visibleRange();
-  // The table may have had fewer rows until now.
-  spaceBelow.style.height = `${heightPx}px`;
-  byId('scroll').scrollTop = (index * rowPx - viewPx / 2) / scale;
+  if (rowCount() === 0) return;
+  anchorAt(seqNear(findRowIndex(seq)));
   showTable();
-  for (const row of rows.values()) row.root.classList.toggle('aim', row.seq === seqAt(index));
-  return rows.get(seqAt(index));
+}
+
+function followTail() {
+  anchorAt(null);
+  showPositionNote('');
+  requestTable();
 }
 
 /** Shows a message among its neighbours in the whole log. @param {number} seq */
@@ -223,8 +238,7 @@ export function followEnd(tags = []) {
   if (byId('log').hidden) setFragment('');
   if (filtered?.accepts(tags) === false) setFilter([]);
   setSearch('');
-  isFollowing = true;
-  requestTable();
+  followTail();
 }
 
 /** Keyboard navigation between rows. @param {KeyboardEvent} event */
@@ -232,12 +246,14 @@ function moveFocus(event) {
   const step = { ArrowUp: -1, ArrowDown: 1, PageUp: -10, PageDown: 10, Home: -1e15, End: 1e15 }[
     event.key
   ];
-  const row = [...rows.values()].find(({ button }) => button === document.activeElement);
+  const row = findFocusedRow();
   if (step === undefined || row === undefined) return;
   event.preventDefault();
-  const seq = seqAt(Math.min(Math.max(0, findRowIndex(row.seq) + step), rowCount() - 1));
-  const target = rows.get(seq) ?? goToSeq(seq);
-  target?.button.focus();
+  const seq = seqNear(findRowIndex(row.seq) + step);
+  if (event.key === 'End') followTail();
+  else if (!rows.has(seq)) anchorAt(seq);
+  showTable();
+  rows.get(seq)?.button.focus();
 }
 
 /** @param {Event} event */
@@ -256,35 +272,27 @@ function openRow({ target }) {
 
 export function startTable() {
   const box = byId('scroll');
-  box.addEventListener('scroll', () => {
-    const isAtEnd = box.scrollTop + box.clientHeight >= box.scrollHeight - rowPx / 2;
-    // Stop following only if the user scrolled up. A resize can also move the end out of view.
-    isFollowing = isAtEnd || (isFollowing && box.scrollTop >= lastTopPx);
-    lastTopPx = box.scrollTop;
-    requestTable();
-  });
+  box.addEventListener('scroll', requestTable);
   new ResizeObserver(requestTable).observe(box);
   byId('rows').addEventListener('keydown', moveFocus);
+  byId('rows').addEventListener('focusin', updateTabStop);
   byId('rows').addEventListener('click', openRow);
   byId('latest').addEventListener('click', () => {
-    isFollowing = true;
-    requestTable();
+    followTail();
     byId('text').focus();
   });
   startGoTo(showAll, goToSeq);
   startSearchBar(requestTable);
-  startFilterBar((keepInView) => {
-    if (keepInView === undefined) requestTable();
-    else goToSeq(keepInView);
+  startFilterBar(requestTable, goToSeq);
+  onLogFragment((fragment) => {
+    byId('consumer-back').setAttribute('href', `#${fragment}`);
+    followTail();
   });
-  onFragment(() => {
-    isFollowing = true;
-    // The rows are replaced, so a lower scroll position does not mean that the user scrolled up.
-    lastTopPx = 0;
-    requestTable();
-  });
+  onFragment(ignoreScrollTop);
   onCluster(invalidateCache);
   onCluster(requestTable);
+  // A tail that retention has shortened stays open after its last row.
+  loadListeners.push(requestTable);
   appendListeners.push(requestTable);
   tokenListeners.push(requestTable);
 }
