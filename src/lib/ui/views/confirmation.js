@@ -30,5 +30,5 @@ export function openConfirmation(title, content, action, onConfirm) {
   });
   document.body.append(dialog);
   dialog.showModal();
-  return { dialog, form, submit };
+  return { dialog, form, heading, submit };
 }

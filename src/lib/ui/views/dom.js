@@ -99,21 +99,22 @@ export function smallButton(text, onClick, label = '') {
   return button;
 }
 
-/** A second press within this time, in ms, is part of a double click. Most systems use 500. */
+/** A second click within this time, in ms, is part of a double click. Most systems use 500. */
 const DOUBLE_CLICK_MS = 600;
-/** Pressing these twice is harmless, and may be intended. */
+/** Clicking these twice is harmless, and may be intended. */
 const REPEATABLE_CONTROLS = '[aria-expanded], [data-repeatable]';
 
-/** The control that ignores presses now. @type {Element | null} */
+/** The last click, while a second may follow. @type {MouseEvent | null} */
+let firstClick = null;
+/** The control at its position, which ignores clicks. @type {Element | null} */
 let heldControl = null;
-/** Returns the element that a second press would hit; null after that time. @type {(() => Element | null) | null} */
-let findSecondTarget = null;
 let holdTimer = 0;
 let holdFrame = 0;
 
-/** Marks the control that a second press would hit. It may change with each frame. */
+/** Marks the control that a second click would hit. It may change with each frame. */
 function updateHold() {
-  const found = findSecondTarget?.()?.closest('button, a, label');
+  const hit = firstClick && document.elementFromPoint(firstClick.clientX, firstClick.clientY);
+  const found = hit?.closest('button, a, label');
   const control = found && !found.matches(REPEATABLE_CONTROLS) ? found : null;
   if (control !== heldControl) {
     heldControl?.removeAttribute('aria-disabled');
@@ -121,14 +122,14 @@ function updateHold() {
     heldControl = control;
   }
   cancelAnimationFrame(holdFrame);
-  if (findSecondTarget !== null) holdFrame = requestAnimationFrame(updateHold);
+  if (firstClick !== null) holdFrame = requestAnimationFrame(updateHold);
 }
 
-/** @param {typeof findSecondTarget} findTarget null ends the hold */
-function setHold(findTarget) {
-  findSecondTarget = findTarget;
+/** @param {MouseEvent | null} click null ends the hold */
+function setHold(click) {
+  firstClick = click;
   clearTimeout(holdTimer);
-  if (findTarget !== null) holdTimer = window.setTimeout(() => setHold(null), DOUBLE_CLICK_MS);
+  if (click !== null) holdTimer = window.setTimeout(() => setHold(null), DOUBLE_CLICK_MS);
   updateHold();
 }
 
@@ -139,26 +140,23 @@ function guardClick(event) {
   if (heldControl?.contains(target)) {
     event.preventDefault();
     event.stopPropagation();
+    return;
   }
-  // A label passes its click on to its field, which is no second press.
-  else if (target.closest('label, input')) setHold(null);
-  // A click by a key has no position.
-  else if (event.detail === 0) setHold(() => document.activeElement);
-  else setHold(() => document.elementFromPoint(event.clientX, event.clientY));
+  // A click by a key has no position, and a label passes its click on to its field.
+  setHold(event.detail === 0 || target.closest('label') ? null : event);
 }
 
 /** @param {KeyboardEvent} event */
 function guardKey(event) {
-  const target = /** @type {Element} */ (event.target);
-  const isPress = ['Enter', ' '].includes(event.key) && target.matches('button, a');
-  if (!isPress) setHold(null);
-  else if (event.repeat && event.key === 'Enter') event.preventDefault();
+  setHold(null);
+  const isOnControl = event.target instanceof Element && event.target.matches('button, a');
+  if (isOnControl && event.key === 'Enter' && event.repeat) event.preventDefault();
 }
 
 /**
- * Makes a double click, a double tap or a repeated Enter one action. A click can change its button,
- * or move another one to its place. So the control under the pointer, or with the focus after a key,
- * is briefly `aria-disabled` and ignores presses. Any other input ends this at once.
+ * Makes a double click, a double tap or a held Enter one action. A click can change its button, or
+ * move another one to its place. So the control under the pointer is briefly `aria-disabled`, and
+ * ignores clicks. Any other input ends this at once.
  */
 export function guardDoubleClicks() {
   addEventListener('click', guardClick, { capture: true });

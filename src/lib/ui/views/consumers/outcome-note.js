@@ -1,13 +1,16 @@
-/** A status line that reports the outcome of an action, and removes a success once it is out of date. */
+/** A status line that reports the outcome of an action, and removes it once it is out of date. */
 
 import { setText } from '../dom.js';
 
-/** Some changes by others, such as a reset, do not show in a status. So a success is shown at most this long, in ms. */
-const SUCCESS_SHOWN_MS = 15_000;
+/**
+ * Some changes, such as a reset by others or the end of a rejection's cause, do not show in a status.
+ * So a known outcome is shown at most this long, in ms.
+ */
+const OUTCOME_SHOWN_MS = 15_000;
 
 export class OutcomeNote {
-  /** The state that the shown success led to; null if none is shown. @type {{state: unknown, atMs: number} | null} */
-  #success = null;
+  /** The state after the shown outcome; null if none is shown. @type {{state: unknown, atMs: number} | null} */
+  #shown = null;
 
   /** @param {HTMLElement} root */
   constructor(root) {
@@ -15,19 +18,20 @@ export class OutcomeNote {
   }
 
   clear() {
-    this.#success = null;
+    this.#shown = null;
     setText(this.root, '');
   }
 
-  /** Ties the shown text to a state. A failure stays until the next action. @param {unknown} state */
+  /** Ties a success to a state. @param {unknown} state */
   keepWhile(state) {
-    this.#success = this.root.dataset.kind === 'bad' ? null : { state, atMs: performance.now() };
+    this.#shown = { state, atMs: performance.now() };
   }
 
-  /** @param {unknown} state the current state */
+  /** An unknown outcome stays: `reportOutcome` removes it once the state shows. @param {unknown} state the current state */
   clearIfOutdated(state) {
-    if (this.#success === null) return;
-    const isOld = performance.now() - this.#success.atMs > SUCCESS_SHOWN_MS;
-    if (isOld || state !== this.#success.state) this.clear();
+    const { kind } = this.root.dataset;
+    if (this.#shown === null || kind === 'warn') return;
+    const isOld = performance.now() - this.#shown.atMs > OUTCOME_SHOWN_MS;
+    if (isOld || (kind !== 'bad' && state !== this.#shown.state)) this.clear();
   }
 }

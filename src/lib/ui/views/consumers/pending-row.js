@@ -12,9 +12,9 @@ import { PENDING_STATES } from './pending-search.js';
 /** The number of characters shown of a message. */
 const PENDING_TEXT_LENGTH = 200;
 
-/** @typedef {{onRetry: () => void, onDiscard: () => void, onTag: ((tag: string) => void) | null}} PendingActions */
+/** @typedef {{onRetry: () => void, onDiscard: () => void, onTag: ((tag: string) => void) | null}} RowHandlers */
 
-/** @param {string[]} tags @param {string | null} orderBy @param {PendingActions['onTag']} onTag */
+/** @param {string[]} tags @param {string | null} orderBy @param {RowHandlers['onTag']} onTag */
 function createTagList(tags, orderBy, onTag) {
   // The route `dead` does not report the key.
   const key = tags.find((tag) => orderBy !== null && tag.startsWith(orderBy));
@@ -53,7 +53,7 @@ export class PendingRow {
   #pending;
   #due = element('b', 'due');
 
-  /** @param {PendingMessage} pending @param {string | null} orderBy @param {PendingActions} actions */
+  /** @param {PendingMessage} pending @param {string | null} orderBy @param {RowHandlers} actions */
   constructor(pending, orderBy, { onRetry, onDiscard, onTag }) {
     const { seq, state, dueAt, error, message, tags = [] } = pending;
     this.#pending = pending;
