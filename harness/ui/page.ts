@@ -19,6 +19,8 @@ else
   );
 
 interface Modules {
+  'data/api.js': typeof import('../../src/lib/ui/data/api.js');
+  'data/outcome.js': typeof import('../../src/lib/ui/data/outcome.js');
   'data/appends.js': typeof import('../../src/lib/ui/data/appends.js');
   'data/cluster.js': typeof import('../../src/lib/ui/data/cluster.js');
   'data/cluster-state.js': typeof import('../../src/lib/ui/data/cluster-state.js');

@@ -72,6 +72,12 @@ describe('the cluster status', () => {
       /^No quorum.*Taken down: b\. Node c is unreachable\..*no majority/,
     ],
     [
+      'a known master despite earlier outages',
+      { ...MASTERLESS, master: { ...MEMBERS[1], epoch: 1 } },
+      { b: 'no-answer', c: 'no-answer' },
+      /^Node a is a secondary/,
+    ],
+    [
       'no election on a partitioned member',
       { ...MASTERLESS, ...PARTITIONED },
       { b: 'none', c: 'none' },

@@ -43,7 +43,9 @@ export function quorumState() {
   if (health === null) return 'unknown';
   const { required, nodes } = health.quorum;
   if (listVoters('up').length >= required) return 'reached';
-  const down = listVoters('taken-down').length + listVoters('stopped').length;
+  // An elected master had a majority moments ago, so earlier reports of outages may be outdated.
+  const followsMaster = !isMaster() && health.master !== null;
+  const down = listVoters('taken-down').length + (followsMaster ? 0 : listVoters('stopped').length);
   return nodes - down < required ? 'lost' : 'unknown';
 }
 

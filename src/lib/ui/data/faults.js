@@ -151,13 +151,3 @@ export function isTakenDown(id) {
   if (id === health?.nodeId) return isConnected && health.partitionedUntil !== undefined;
   return partitionLeftMs(id) > 0;
 }
-
-/**
- * Whether the node is down, and does not respond to requests for its faults either. The web UI
- * cannot bring such a node back.
- * @param {NodeView} node
- */
-export function isStopped({ id, status, peer }) {
-  const responds = peer !== null && faultReports.get(id)?.error === null;
-  return status === 'Unhealthy' && !responds && !isTakenDown(id);
-}

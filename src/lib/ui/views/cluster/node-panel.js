@@ -239,6 +239,6 @@ export function openNode(id) {
     }
     run.dataset.verb = verb;
     // Only a cluster with fault injection is meant for experiments.
-    run.hidden = verb === 'stop' && !hasFaultInjection;
+    run.hidden = verb === 'stop' && (!hasFaultInjection || nodeState(node) === 'unknown');
   });
 }
