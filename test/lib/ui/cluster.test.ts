@@ -110,6 +110,14 @@ describe('the cluster state in the web UI', () => {
     );
   });
 
+  it("does not credit an old master with the new master's messages at its uncommitted seqs", async () => {
+    const { page, hear: reportHealth } = await open('elected');
+    reportHealth({ ...LOG, nodeId: 'a', role: 'master', members: MEMBERS, epoch: 1 });
+    reportHealth({ ...B, members: MEMBERS, master: null });
+    const { progress } = page.nodeViews()[0] ?? assert.fail();
+    assert.deepEqual([progress.visible, progress.isLowerBound], [LOG.committed, true]);
+  });
+
   it('discards the buffer positions recorded under a previous master', async () => {
     const { page, hear: reportHealth } = await open('elected');
     const quorum = { required: 2, available: 2, nodes: 3 };

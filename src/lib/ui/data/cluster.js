@@ -128,6 +128,8 @@ export function applyHealth(body, from = '') {
     if (before !== undefined && before.held === secondary.held) continue;
     bufferedEnds.set(secondary.id, secondary.length + (secondary.held ?? 0));
   }
+  if (hasElections() && health !== null && next.epoch !== health.epoch)
+    forgetUncommitted(health.committed);
   health = next;
   healthAt = performance.now();
   aliveAt = healthAt;
@@ -135,6 +137,13 @@ export function applyHealth(body, from = '') {
   updateKnownNodes(next, from);
   trackMaster(next);
   for (const listener of clusterListeners) listener();
+}
+
+/** A new master may reuse the seqs of uncommitted messages. @param {number} committed */
+function forgetUncommitted(committed) {
+  const progress = { ...localProgress({ length: committed }), isLowerBound: true };
+  for (const node of knownNodes.values())
+    if (node.progress.visible > committed) node.progress = progress;
 }
 
 /** @param {Health} current @param {string} from */
@@ -241,7 +250,7 @@ export function nodeViews() {
       url,
       role: isEndpoint ? role : roleNow,
       status,
-      progress: { ...progress, isLowerBound },
+      progress: { isLowerBound, ...progress },
       isUnreachable,
       lastSeenAt,
       peer,
@@ -317,7 +326,7 @@ export function logStart() {
   return health?.start ?? 1;
 }
 
-/** The progress of the endpoint itself. @param {Health} now @returns {Progress} */
+/** The progress of the endpoint itself. @param {Pick<Health, 'length' | 'held'>} now @returns {Progress} */
 export function localProgress({ length, held = 0 }) {
   return { visible: length, overtaken: length, buffered: length, sent: length + held };
 }

@@ -39,7 +39,7 @@ function cardStatus(node) {
   }
   if (health === null || id !== health.nodeId || !isConnected) return [status, status];
   if (role !== 'master') return health.stale ? ['stale', 'Suspected'] : [status, status];
-  if (isLosingQuorum()) return ['losing the quorum', 'Suspected'];
+  if (isLosingQuorum()) return ['no quorum', 'Suspected'];
   if (isWritable()) return ['writable', 'Healthy'];
   if (health.fenced !== undefined) return ['fenced', 'Unhealthy'];
   return health.status === 'recovering' ? ['recovering', 'Suspected'] : ['read-only', 'Unhealthy'];
