@@ -139,6 +139,11 @@ describe('the attempts of an append', () => {
       [MAYBE_APPENDED, NO_MASTER, { status: 201, body: receipt(1) }],
       'acked',
     ],
+    [
+      'continue after a master that has lost its quorum',
+      [problemOf(503, 'read-only'), { status: 201, body: receipt(1) }],
+      'acked',
+    ],
     ['stay unknown if a later one is rejected', [MAYBE_APPENDED, FULL], 'unknown'],
     ['stay listed if all are rejected during a failover', [NO_MASTER, FULL], 'failed'],
     ['end unknown with JSON that is no receipt', [{ status: 200, body: {} }], 'unknown'],
@@ -157,6 +162,14 @@ describe('the attempts of an append', () => {
     const { append, requests } = await openWith([NO_MASTER]);
     await assert.rejects(append(['x'], 'all', 0), /no-master/);
     assert.equal(requests.length, 1);
+  });
+
+  it('end at once if too few members are up for an election', async () => {
+    const { append, reportHealth } = await openWith([problemOf(503, 'read-only')]);
+    const members = ['master', 's1', 's2'].map((id) => ({ id, url: HERE }));
+    const secondaries = SECONDARIES.map((node) => ({ ...node, status: 'Unhealthy' }));
+    await reportHealth(1, 'master', { members, secondaries });
+    await assert.rejects(append(['x'], 'all', null), /read-only/);
   });
 
   it('stay unknown if the retry by the user is rejected', async () => {

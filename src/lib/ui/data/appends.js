@@ -7,6 +7,7 @@
 /** @import { Receipt, WriteConcern } from './responses.d.ts' */
 import { callApi, newKey, ResponseError } from './api.js';
 import { acksFor, hasElections, health, isMaster, mayAppend, nodesFor } from './cluster.js';
+import { quorumState } from './cluster-state.js';
 import { attemptWrite } from './outcome.js';
 import { recordLatency } from './samples.js';
 import { setOwnWaits, unreportedWaits } from './shared-waits.js';
@@ -29,6 +30,7 @@ const FAILOVER_PROBLEMS = [
   'no-master',
   'not-master',
   'recovering',
+  'read-only',
   'maybe-appended',
   'fenced',
   'shutting-down',
@@ -171,11 +173,10 @@ function isQueued(tracked) {
   });
 }
 
-/** @param {Error} error */
+/** Whether a new master can be expected, and may accept the append. @param {Error} error */
 function isFailover(error) {
-  return (
-    hasElections() && error instanceof ResponseError && FAILOVER_PROBLEMS.includes(error.problem)
-  );
+  if (!hasElections() || quorumState() === 'lost') return false;
+  return error instanceof ResponseError && FAILOVER_PROBLEMS.includes(error.problem);
 }
 
 /** @param {Error} error */

@@ -6,7 +6,7 @@
 /** @import { Obstacle } from '../data/rights.js' */
 /** @import { WriteFailure } from '../data/outcome.js' */
 import { ResponseError, tokenListeners } from '../data/api.js';
-import { isMaster, isWritable, reachesMaster } from '../data/cluster.js';
+import { isMaster, isWritable, onCluster, reachesMaster } from '../data/cluster.js';
 import { attemptWrite } from '../data/outcome.js';
 import { needsToken } from '../data/setup.js';
 import { byId, setData, setNote, smallButton } from './dom.js';
@@ -14,13 +14,21 @@ import { byId, setData, setNote, smallButton } from './dom.js';
 /** How often a shown failure is compared with the current state, in ms. */
 const FAILURE_CHECK_MS = 200;
 
+/** For each shown failure, the function that removes it if it is out of date. @type {Set<() => void>} */
+const failureChecks = new Set();
 let acceptedTokens = 0;
 tokenListeners.push((problem) => {
   if (problem === null) acceptedTokens += 1;
+  checkFailures();
 });
+onCluster(checkFailures);
+
+function checkFailures() {
+  for (const check of failureChecks) check();
+}
 
 /** Appends a button to the note if the token lacks a right. @param {Element} note @param {unknown} error */
-export function offerOtherToken(note, error) {
+function offerOtherToken(note, error) {
   if (!needsToken || !(error instanceof ResponseError) || error.status !== 403) return;
   note.append(' ', smallButton('Use another token', showTokenForm));
 }
@@ -76,10 +84,14 @@ export function showWriteFailure(note, text, { status, error }, isInEffect = () 
   note.replaceChildren(shown);
   offerOtherToken(note, error);
   const hasCauseEnded = status === 'rejected' ? watchCause(error) : () => false;
-  const timer = setInterval(() => {
+  const check = () => {
     if (shown.isConnected && (isInEffect() || hasCauseEnded())) setNote(note, '');
-    if (!shown.isConnected) clearInterval(timer);
-  }, FAILURE_CHECK_MS);
+    if (shown.isConnected) return;
+    clearInterval(timer);
+    failureChecks.delete(check);
+  };
+  const timer = setInterval(check, FAILURE_CHECK_MS);
+  failureChecks.add(check);
 }
 
 /** Returns a function that reports whether the cause of a rejection has ended. @param {Error} error */
