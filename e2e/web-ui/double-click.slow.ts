@@ -86,19 +86,25 @@ describe('a double click in the web UI', { skip, concurrency: 3 }, () => {
     assert.deepEqual(listWrites(), ['pause', 'resume', 'pause', 'resume']);
   });
 
-  browserTest('does not delay the next message or the next page', async (t) => {
-    const { master } = await startMailer(t, 61);
-    const page = await open(t, master, { mode: 'ok' });
-    await page.evaluate(STRETCH_HOLD);
-    for (const text of ['first', 'second']) await page.compose(text);
-    await page.row('second').waitFor();
-    assert.deepEqual((await messages(master)).slice(61), ['first', 'second']);
-    await page.evaluate(`location.hash = 'consumer=mailer'`);
-    for (const seq of [21, 41, 61]) {
-      await page.button('Next').click();
-      await page.button(`Retry message ${seq}`).waitFor();
-    }
-  });
+  browserTest(
+    'does not delay the next message, the next page, or a pointer that has moved',
+    async (t) => {
+      const { master } = await startMailer(t, 61);
+      const page = await open(t, master, { mode: 'ok' });
+      await page.evaluate(STRETCH_HOLD);
+      for (const text of ['first', 'second']) await page.compose(text);
+      await page.row('second').waitFor();
+      assert.deepEqual((await messages(master)).slice(61), ['first', 'second']);
+      await page.evaluate(`location.hash = 'consumer=mailer'`);
+      for (const seq of [21, 41, 61]) {
+        await page.button('Next').click();
+        await page.button(`Retry message ${seq}`).waitFor();
+      }
+      await page.click('#consumer-pause');
+      await page.mouse.move(0, 0);
+      await page.button('Resume').click();
+    },
+  );
 
   browserTest('takes a node down, brings it back, and starts the self-check', async (t) => {
     const { master } = await startCluster(t, { master: { FAULT_INJECTION: true } });

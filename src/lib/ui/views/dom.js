@@ -101,6 +101,8 @@ export function smallButton(text, onClick, label = '') {
 
 /** A second click within this time, in ms, is part of a double click. Most systems use 500. */
 const DOUBLE_CLICK_MS = 600;
+/** A pointer that moves further than this, in px, aims at a new target. */
+const DOUBLE_CLICK_DISTANCE = 16;
 /** Clicking these twice is harmless, and may be intended. */
 const REPEATABLE_CONTROLS = '[aria-expanded], [data-repeatable]';
 
@@ -146,6 +148,13 @@ function guardClick(event) {
   setHold(event.detail === 0 || target.closest('label') ? null : event);
 }
 
+/** @param {PointerEvent} event */
+function guardMove({ clientX, clientY }) {
+  if (firstClick === null) return;
+  const distance = Math.hypot(clientX - firstClick.clientX, clientY - firstClick.clientY);
+  if (distance > DOUBLE_CLICK_DISTANCE) setHold(null);
+}
+
 /** @param {KeyboardEvent} event */
 function guardKey(event) {
   setHold(null);
@@ -156,10 +165,11 @@ function guardKey(event) {
 /**
  * Makes a double click, a double tap or a held Enter one action. A click can change its button, or
  * move another one to its place. So the control under the pointer is briefly `aria-disabled`, and
- * ignores clicks. Any other input ends this at once.
+ * ignores clicks. Typing, or moving the pointer away, ends this at once.
  */
 export function guardDoubleClicks() {
   addEventListener('click', guardClick, { capture: true });
+  addEventListener('pointermove', guardMove, { capture: true });
   addEventListener('keydown', guardKey, { capture: true });
   addEventListener('input', () => setHold(null), { capture: true });
 }
