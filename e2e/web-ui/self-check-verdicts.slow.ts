@@ -60,7 +60,7 @@ describe('the verdict of the self-check', { skip, concurrency: 3 }, () => {
   browserTest('names a master that stops', async (t) => {
     const [, master] = await startElected(t, SHORT_ELECTION_TIMEOUT);
     const page = await open(t, master, { mode: 'ok', tolerated: /503|ERR_/ });
-    await duringCheck(page, () => master.stop('SIGKILL'));
+    await duringCheck(page, () => master.stop());
     assert.match(await verdictOf(page), new RegExp(`^Interrupted: ${master.id} (stopped|did not)`));
   });
 
