@@ -4,9 +4,11 @@
  */
 
 import { health, onCluster } from '../../data/cluster.js';
-import { byId, setData } from '../dom.js';
+import { byId } from '../dom.js';
 
 const COLLAPSED_KEY = 'cluster-diagram-collapsed';
+/** The table gets room for this many rows, or for all of a shorter log. */
+const ROWS_WANTED = 3;
 
 /** Only `collapsed` outlasts a reload. @type {'collapsed' | 'open' | 'automatic'} */
 let diagramChoice = 'automatic';
@@ -45,7 +47,10 @@ export function startCollapsing() {
       diagramChoice = 'open';
     });
   }
-  onCluster(() => setData(byId('log'), 'empty', String(health?.length === 0)));
+  onCluster(() => {
+    const rows = Math.min(Math.max(1, health?.length ?? 0), ROWS_WANTED);
+    byId('log').style.setProperty('--rows-wanted', String(rows));
+  });
   // A resize within the observer's callback would be reported as an error.
   const observer = new ResizeObserver(() => requestAnimationFrame(fitDiagram));
   for (const id of ['scroll', 'cluster']) observer.observe(byId(id));
