@@ -60,13 +60,20 @@ describe('a time typed in the web UI', { skip, concurrency: 2 }, () => {
     await page.click('#consumer-reset');
     const before = Date.now();
     await page.fill('[name="since"]', '500ms');
-    await page.until('#reset-preview', 'the first since');
+    await page.until('#reset-preview', /the first since|no message since/);
     const since = Date.parse(sent[0] ?? '');
     assert(since >= before - 500 && since <= Date.now() - 500, sent[0]);
     const clock = new Date(since).toLocaleTimeString('en-GB', { timeZone: 'Europe/Berlin' });
     await page.until('#reset-preview', clock);
     const renewal = await page.waitForRequest(/reset-preview/);
     assert.equal(new URL(renewal.url()).searchParams.get('since'), sent[0]);
+  });
+
+  browserTest('means the end of the log if it is in the future', async (t) => {
+    const { page } = await openInBerlin(t, '#consumer=mailer');
+    await page.click('#consumer-reset');
+    await page.fill('[name="since"]', '2100-07-01 12:00');
+    await page.until('#reset-preview', 'at the end of the log, with no message since 1 Jul 2100');
   });
 
   browserTest('may be copied from a row and from its details', async (t) => {
