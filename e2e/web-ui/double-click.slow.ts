@@ -34,11 +34,11 @@ async function clickTwice(page: LogPage, control: Locator, detail: number, effec
 }
 
 async function openMailer(t: TestContext) {
-  const { master, counts } = await startMailer(t, 4);
+  const { master, send, counts } = await startMailer(t, 4);
   const page = await open(t, { url: master.url + MAILER_VIEW }, { tolerated: /503/ });
   const listWrites = () =>
     page.requests.flatMap((one) => /^POST .*mailer\/(.*)/.exec(one)?.[1] ?? []);
-  return { page, counts, listWrites };
+  return { page, send, counts, listWrites };
 }
 
 describe('a double click in the web UI', { skip, concurrency: 3 }, () => {
@@ -118,5 +118,22 @@ describe('a double click in the web UI', { skip, concurrency: 3 }, () => {
     const stop = page.locator('#self-check-stop');
     await clickTwice(page, page.locator('#self-check-start'), 2, () => stop.waitFor());
     await page.until('.step[data-state="passed"]');
+  });
+});
+
+describe('a list that changes under the pointer', { skip }, () => {
+  browserTest('ignores the click that was meant for the row before', async (t) => {
+    const { page, send, counts, listWrites } = await openMailer(t);
+    await page.button('Retry message 2').hover();
+    await page.evaluate(STRETCH_HOLD);
+    await send('retry', { seqs: [2] });
+    await page.button('Retry message 2').waitFor({ state: 'detached' });
+    await page.mouse.down();
+    await page.mouse.up();
+    assert.equal(await page.button('Retry message 3').getAttribute('aria-disabled'), 'true');
+    await page.evaluate('endHold()');
+    await page.button('Retry message 4').click();
+    await page.until('.pending-list', 'Retried 1 message.');
+    assert.deepEqual([listWrites(), (await counts()).dead], [['retry'], 2]);
   });
 });

@@ -67,6 +67,20 @@ describe('the outcome of an append in the web UI', { skip, concurrency: 2 }, () 
       await page.locator('#rows [data-state="waiting"]').first().waitFor({ state: 'detached' });
   });
 
+  browserTest(
+    'stays in sight while it waits, although new messages displace its row',
+    async (t) => {
+      const { master, s2 } = await startCluster(t);
+      const page = await open(t, master, { mode: 'ok' });
+      await setFaults(s2, { errorRate: 1 });
+      await page.compose('mine', 'all', 'waiting');
+      await mustAppend(master, { messages: Array(100).fill('theirs'), w: 1 });
+      await page.until('#outbox li', 'mine w=3 waits for s2');
+      await setFaults(s2, { errorRate: 0 });
+      await page.locator('#outbox li').waitFor({ state: 'detached' });
+    },
+  );
+
   browserTest('does not depend on hidden options, or on whitespace around a token', async (t) => {
     const { master } = await startCluster(t, { count: 0, master: { API_TOKEN: 'a-secret' } });
     const page = await open(t, master, { mode: 'ok' });

@@ -1,7 +1,13 @@
 /** The table of a busy log, whose start moves because of retention. */
 import assert from 'node:assert/strict';
 import { describe, type TestContext } from 'node:test';
-import { health, mustAppend } from '../../harness/support/http/client.ts';
+import {
+  assertStatus,
+  health,
+  mustAppend,
+  put,
+  request,
+} from '../../harness/support/http/client.ts';
 import { startRecovered } from '../../harness/support/nodes/local.ts';
 import { waitFor } from '../../harness/support/wait.ts';
 import { browserTest, MOCKED, open, skip } from '../../harness/ui/browser/browser.ts';
@@ -23,7 +29,7 @@ async function openFullLog(t: TestContext, retained: number, tolerated = /410/) 
   await advance(retained);
   const page = await open(t, master, { tolerated });
   await page.row(`m${retained}.`).waitFor();
-  return { page, advance };
+  return { master, page, advance };
 }
 
 /** The distance of a row from the top of the table's view. */
@@ -92,6 +98,47 @@ describe('the web UI during retention', { skip }, () => {
     await page.row('m1700.').waitFor();
     await advance(100);
     await page.row('m1800.').waitFor();
+  });
+
+  for (const action of ['replay', 'reset']) {
+    browserTest(`starts a ${action} at the start of the log although it moves`, async (t) => {
+      const { master, page, advance } = await openFullLog(t, 100);
+      const url = `${master.url}/consumers/mailer`;
+      await assertStatus('201 ok', put(url, { from: 'end' }));
+      await page.goto(`${master.url}/#consumer=mailer`);
+      await page.route(`**/mailer/${action}*`, async (route) => {
+        await advance(5);
+        await route.continue();
+      });
+      await page.click(`#consumer-${action}`);
+      await page.until('#reset-preview', /\d+ messages will be delivered again/);
+      await page.click('dialog[open] [type="submit"]');
+      await page.until('#consumer-outcome', 'the start of the log.');
+      await page.unrouteAll({ behavior: 'wait' });
+      assert.equal((await request(url)).body.backlog, 100);
+      await page.until('#facts', /^up to seq 1\d\d/);
+    });
+  }
+
+  browserTest('opens the row that was pressed or focused while messages arrive', async (t) => {
+    const { page, advance } = await openFullLog(t, 1000);
+    await page.row('m998.').hover();
+    const top = await measureRow(page, 'm998.');
+    await page.mouse.down();
+    await advance(30);
+    await page.until('#latest', '1,030');
+    assert.equal(await measureRow(page, 'm998.'), top);
+    await page.mouse.up();
+    await page.until('#panel pre', 'm998.');
+
+    await page.click('#latest');
+    await page.row('m1030.').waitFor();
+    await page.press('#text', 'Shift+Tab');
+    await page.keyboard.press('ArrowUp');
+    await advance(30);
+    await page.until('#latest', '1,060');
+    await page.keyboard.press('Enter');
+    await page.until('#panel pre', 'm1029.');
   });
 
   browserTest('reads rows and an opened message again after a failure', async (t) => {

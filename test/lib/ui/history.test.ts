@@ -153,7 +153,7 @@ describe('the event list', () => {
       ...reportHealth({ ...base, role: 'secondary', master: null, reason }),
       ...reportHealth({ ...base, role: 'candidate', master: null, reason }),
     ];
-    assert.deepEqual(none, ['No master: an election is in progress.']);
+    assert.deepEqual(none, ['No master: an election needs a majority.']);
     const quorum = QUORUM;
     const asMaster = { ...base, role: 'master', master: MEMBERS[1], quorum, secondaries: [] };
     assert.match(

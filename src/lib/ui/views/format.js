@@ -117,3 +117,8 @@ export function explainError(text) {
     text,
   );
 }
+
+/** After a trim, the last seq is no longer the number of messages. @param {number} length @param {number} start */
+export function formatLength(length, start) {
+  return start > 1 ? `up to seq ${number(length)}` : counted(length, 'message');
+}

@@ -11,6 +11,7 @@ import {
   isMaster,
   knownQuorum,
   listPeers,
+  logStart,
   nodeViews,
   onCluster,
 } from '../../data/cluster.js';
@@ -24,7 +25,7 @@ import {
 import { isTakenDown } from '../../data/faults.js';
 import { isServedBySecondary, masterUrl } from '../../data/setup.js';
 import { byId, element, setData, setText } from '../dom.js';
-import { counted, duration, explainError, listed, number } from '../format.js';
+import { counted, duration, explainError, formatLength, listed, number } from '../format.js';
 import { explainFullMaster } from './storage-status.js';
 
 const MODE_ICONS = {
@@ -241,7 +242,7 @@ export function clusterStatus() {
 /** @param {Health} now */
 function lengthText({ logId, role, status, length }) {
   const isUnknown = logId === null || (role === 'master' && status === 'recovering');
-  return isUnknown ? 'length unknown' : counted(length, 'message');
+  return isUnknown ? 'length unknown' : formatLength(length, logStart());
 }
 
 export function startClusterStatus() {

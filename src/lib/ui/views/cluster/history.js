@@ -13,7 +13,7 @@ import {
   isMaster,
   nodeViews,
 } from '../../data/cluster.js';
-import { mayElectMaster, nodeState, writeState } from '../../data/cluster-state.js';
+import { mayElectMaster, nodeState, quorumState, writeState } from '../../data/cluster-state.js';
 import { announce, byId, element } from '../dom.js';
 import { clock } from '../format.js';
 import { clusterStatus, failoverText } from './cluster-status.js';
@@ -166,7 +166,8 @@ function statusChangeText({ id, status, lag }) {
 /** Reports a failover, or the loss of the master. @param {ClusterSnapshot} before @param {ClusterSnapshot} now */
 function reportMasterChange(before, { failover, isElecting, mode }) {
   if (failover !== null && failover !== before.failover) addEvent(failoverText(failover));
-  if (isElecting && !before.isElecting) addEvent('No master: an election is in progress.');
+  const election = quorumState() === 'reached' ? 'is in progress' : 'needs a majority';
+  if (isElecting && !before.isElecting) addEvent(`No master: an election ${election}.`);
   if (mode === 'read-only' && before.mode !== mode)
     addEvent('Writes are unavailable: there is no majority. Reads still work.');
 }

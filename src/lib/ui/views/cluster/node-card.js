@@ -1,7 +1,7 @@
 /** A node's card in the diagram: its role, status, length and lag, and the button that takes it down. */
 
 /** @import { NodeView } from '../../data/cluster.js' */
-import { health, isConnected, isLengthKnown, isWritable } from '../../data/cluster.js';
+import { health, isConnected, isLengthKnown, isWritable, logStart } from '../../data/cluster.js';
 import { isLosingQuorum, nodeState } from '../../data/cluster-state.js';
 import {
   canSetFaults,
@@ -13,7 +13,7 @@ import {
 import { hasFaultInjection } from '../../data/setup.js';
 import { byId, element, setData, setNote, setText, smallButton } from '../dom.js';
 import { reportOutcome } from '../forbidden.js';
-import { counted, number } from '../format.js';
+import { formatLength, number } from '../format.js';
 import { getFaultPanel } from './faults.js';
 import { openNode } from './node-panel.js';
 
@@ -49,7 +49,7 @@ function cardStatus(node) {
 function progressText({ id, role, progress: { visible, isLowerBound }, lastSeenAt }) {
   if (health === null || lastSeenAt === null) return 'length unknown';
   if (id === health.nodeId && health.logId === null) return 'no log yet';
-  const length = counted(visible, 'message');
+  const length = formatLength(visible, logStart());
   if (isLowerBound) return `had ${length}`;
   if (role === 'master' || !isLengthKnown()) return length;
   return `${length} · lag ${number(Math.max(0, health.length - visible))}`;

@@ -9,6 +9,7 @@ import {
   isConnected,
   isLengthKnown,
   isMaster,
+  logStart,
   nodeViews,
 } from '../../data/cluster.js';
 import { nodeState, writeState } from '../../data/cluster-state.js';
@@ -22,7 +23,7 @@ import {
 import { copyableCommand, runInstructions, showCommands } from '../commands.js';
 import { element, setNote, setText, smallButton } from '../dom.js';
 import { reportOutcome } from '../forbidden.js';
-import { ago, counted, explainError, number, shortened, within } from '../format.js';
+import { ago, explainError, formatLength, number, shortened, within } from '../format.js';
 import { openPanel } from '../panel.js';
 import { getFaultPanel } from './faults.js';
 import { duplicatesText, failedDeliveriesText, lastFailureText } from './link-status.js';
@@ -81,14 +82,14 @@ function nodeStateText(node) {
     sentences.push(
       lastSeenAt === null
         ? 'Never seen, so its length and lag are unknown.'
-        : `Last seen ${ago(performance.now() - lastSeenAt)}, with ${counted(visible, 'message')}.`,
+        : `Last seen ${ago(performance.now() - lastSeenAt)}, with ${formatLength(visible, logStart())}.`,
     );
   } else {
     sentences.push(state === 'taken-down' ? UNREPORTED_STATES[state] : roleText(role, status));
     if (isLengthKnown())
       sentences.push(`${number(visible)} of ${number(length)} messages visible.`);
     else if (id === health?.nodeId && health.logId === null) sentences.push('It has no log yet.');
-    else sentences.push(`It has ${counted(visible, 'message')}; its lag is unknown.`);
+    else sentences.push(`It has ${formatLength(visible, logStart())}; its lag is unknown.`);
     if (id === health?.nodeId && health.stale !== undefined)
       sentences.push(`Its data may be out of date: ${explainError(health.stale.reason)}.`);
     if (buffered > overtaken) {

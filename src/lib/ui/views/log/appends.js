@@ -1,6 +1,6 @@
 /**
  * Displays the status of this tab's appends, and of all blocked ones: in the row of the message, or
- * above the form if it has no row.
+ * above the form if it has no row in view.
  */
 
 /** @import { TrackedAppend } from '../../data/appends.js' */
@@ -61,14 +61,15 @@ function appendStatusText({ needed, acked, pending, state, tookMs, retryOutcome,
   }
 }
 
-/** @param {TrackedAppend} append */
-function hasNoRow({ state, startedAt, awaitsMaster }) {
-  const isLate = state === 'sent' && performance.now() - startedAt > QUICK_MS;
+/** @param {TrackedAppend} append @param {(seq: number) => boolean} isRowInView */
+function needsOutboxItem({ state, seq, startedAt, awaitsMaster }, isRowInView) {
+  const isUnseen = state === 'sent' || (state === 'waiting' && !isRowInView(seq));
+  const isLate = isUnseen && performance.now() - startedAt > QUICK_MS;
   return isLate || awaitsMaster || state === 'unknown' || state === 'failed';
 }
 
 /**
- * The list item of each append without a row, and the key it was rendered for.
+ * The list item of each append in the outbox, and the key it was rendered for.
  * @type {WeakMap<TrackedAppend, {item: Element, key: string}>}
  */
 const outboxItems = new WeakMap();
@@ -77,7 +78,9 @@ const outboxItems = new WeakMap();
 function outboxItem(tracked) {
   const { state, messages, problem, retryOutcome, awaitsMaster } = tracked;
   const progress = awaitsMaster ? 'waits for the new master' : 'sent, no response yet';
-  const status = state === 'sent' ? progress : `${problem} ${retryOutcome}`.trim();
+  const isPending = state === 'sent' || state === 'waiting';
+  const failure = `${problem} ${retryOutcome}`.trim();
+  const status = isPending ? appendStatusText(tracked) || progress : failure;
   const mayRetry = mayAppend() && !isAppendBlocked('composer');
   const key = JSON.stringify([state, status, mayRetry]);
   const cached = outboxItems.get(tracked);
@@ -85,7 +88,7 @@ function outboxItem(tracked) {
   const times = messages.length === 1 ? '' : ` × ${messages.length}`;
   const text = element('bdi', '', `${shortened(messages[0], 60) || 'empty'}${times}`);
   const item = element('li', { 'data-state': state }, text, ' ', element('span', 'muted', status));
-  if (state !== 'sent') {
+  if (!isPending) {
     const retry = smallButton('Retry safely', () => retryAppend(tracked));
     retry.title = 'The append has an idempotency key, so the log stores it only once.';
     retry.disabled = !mayRetry;
@@ -96,9 +99,11 @@ function outboxItem(tracked) {
   return item;
 }
 
-export function startOutbox() {
+/** @param {(seq: number) => boolean} isRowInView */
+export function startOutbox(isRowInView) {
   startSharingWaits(refreshAppends);
   appendListeners.push(() => {
-    setChildren(byId('outbox'), trackedAppends.filter(hasNoRow).toReversed().map(outboxItem));
+    const unseen = trackedAppends.filter((tracked) => needsOutboxItem(tracked, isRowInView));
+    setChildren(byId('outbox'), unseen.toReversed().map(outboxItem));
   });
 }

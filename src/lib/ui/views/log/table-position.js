@@ -38,10 +38,29 @@ function measureViewPx() {
   return byId('scroll').clientHeight - byId('heads').offsetHeight;
 }
 
+/** The distance of a row from the top of the view. @param {Element} row */
+function measureOffsetPx(row) {
+  const viewTop = byId('scroll').getBoundingClientRect().top + byId('heads').offsetHeight;
+  return row.getBoundingClientRect().top - viewTop;
+}
+
 /** @param {number | null} seq the message for the middle of the view; null to follow the tail */
 export function anchorAt(seq) {
   tableAnchor = seq === null ? null : { seq, offsetPx: measureViewPx() / 2, isAimed: true };
   drawnPosition = null;
+}
+
+/** Stops following the tail, and keeps a drawn row where it is. @param {number} seq @param {Element} row */
+export function holdRow(seq, row) {
+  if (tableAnchor !== null) return;
+  tableAnchor = { seq, offsetPx: measureOffsetPx(row), isAimed: false };
+  drawnPosition = null;
+}
+
+/** Whether at least half of a drawn row is in view. @param {Element} row */
+export function isInView(row) {
+  const middlePx = measureOffsetPx(row) + row.clientHeight / 2;
+  return middlePx >= 0 && middlePx <= measureViewPx();
 }
 
 /** Call this when the table is hidden or shown, because a hidden element loses its `scrollTop`. */

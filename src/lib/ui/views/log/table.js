@@ -39,7 +39,9 @@ import {
 } from './search-bar.js';
 import {
   anchorAt,
+  holdRow,
   ignoreScrollTop,
+  isInView,
   isScrolledToEnd,
   positionRows,
   tableAnchor,
@@ -95,8 +97,19 @@ function seqNear(index) {
   return seqAt(Math.min(Math.max(0, index), rowCount() - 1));
 }
 
+/** @param {EventTarget | null} target */
+function findRowOf(target) {
+  return [...rows.values()].find(({ root }) => root.contains(/** @type {Node | null} */ (target)));
+}
+
 function findFocusedRow() {
-  return [...rows.values()].find(({ root }) => root.contains(document.activeElement));
+  return findRowOf(document.activeElement);
+}
+
+/** @param {number} seq */
+export function isRowInView(seq) {
+  const row = rows.get(seq);
+  return row !== undefined && isInView(row.root);
 }
 
 /** Puts the tags of all rows beside or below their text. Returns true if the row height has changed. */
@@ -251,14 +264,23 @@ function moveFocus(event) {
   event.preventDefault();
   const seq = seqNear(findRowIndex(row.seq) + step);
   if (event.key === 'End') followTail();
-  else if (!rows.has(seq)) anchorAt(seq);
+  else if (rows.has(seq)) holdRow(row.seq, row.root);
+  else anchorAt(seq);
   showTable();
   rows.get(seq)?.button.focus();
 }
 
+/** New messages must not move a row that the user is about to open. @param {Event} event */
+function holdTarget({ target }) {
+  const row = findRowOf(target);
+  if (row === undefined) return;
+  holdRow(row.seq, row.root);
+  showTable();
+}
+
 /** @param {Event} event */
 function openRow({ target }) {
-  const row = [...rows.values()].find(({ root }) => root.contains(/** @type {Node} */ (target)));
+  const row = findRowOf(target);
   if (row === undefined) return;
   const selection = getSelection();
   // Selecting text does not count as a click.
@@ -275,7 +297,12 @@ export function startTable() {
   box.addEventListener('scroll', requestTable);
   new ResizeObserver(requestTable).observe(box);
   byId('rows').addEventListener('keydown', moveFocus);
-  byId('rows').addEventListener('focusin', updateTabStop);
+  byId('rows').addEventListener('focusin', (event) => {
+    updateTabStop();
+    const isEntering = event.relatedTarget !== null && findRowOf(event.relatedTarget) === undefined;
+    if (isEntering) holdTarget(event);
+  });
+  byId('rows').addEventListener('pointerdown', holdTarget);
   byId('rows').addEventListener('click', openRow);
   byId('latest').addEventListener('click', () => {
     followTail();
