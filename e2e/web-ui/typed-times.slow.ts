@@ -61,12 +61,13 @@ describe('a time typed in the web UI', { skip, concurrency: 2 }, () => {
     const before = Date.now();
     await page.fill('[name="since"]', '500ms');
     await page.until('#reset-preview', /the first since|no message since/);
-    const since = Date.parse(sent[0] ?? '');
-    assert(since >= before - 500 && since <= Date.now() - 500, sent[0]);
+    const instant = sent.at(-1) ?? '';
+    const since = Date.parse(instant);
+    assert(since >= before - 500 && since <= Date.now() - 500, instant);
     const clock = new Date(since).toLocaleTimeString('en-GB', { timeZone: 'Europe/Berlin' });
     await page.until('#reset-preview', clock);
     const renewal = await page.waitForRequest(/reset-preview/);
-    assert.equal(new URL(renewal.url()).searchParams.get('since'), sent[0]);
+    assert.equal(new URL(renewal.url()).searchParams.get('since'), instant);
   });
 
   browserTest('means the end of the log if it is in the future', async (t) => {

@@ -177,7 +177,10 @@ function drawRows(first, end, abovePx, belowPx) {
 function updateTabStop() {
   focusedSeq = findFocusedRow()?.seq ?? focusedSeq;
   const shown = [...rows.values()];
-  const rowInView = tableAnchor === null ? shown.at(-1) : (rows.get(tableAnchor.seq) ?? shown[0]);
+  const last = shown.at(-1);
+  const showsEnd = findRowIndex(last?.seq ?? 0) === rowCount() - 1;
+  const rowInView =
+    showsEnd && !tableAnchor?.isAimed ? last : (rows.get(tableAnchor?.seq ?? 0) ?? shown[0]);
   const tabStop = rows.get(focusedSeq) ?? rowInView;
   for (const row of shown) row.button.tabIndex = row === tabStop ? 0 : -1;
   return tabStop;
