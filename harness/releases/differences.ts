@@ -45,6 +45,23 @@ const NO_LOG_ID = "Property 'logId' is optional in type 'Page' but required in t
 const NO_EXPORT = /error TS2694: Namespace .* has no exported member '\w+'\./;
 const NO_UNIT = /(?:master|secondary): RETAIN_MS must have a unit .*/;
 const NEW_CAUSE = /.*(?:Type|Property) '"retention-suspended"' .*/;
+const PRINTS_NOTHING = /.*\nprints\n/s;
+const PYTHON_APPEND_EXAMPLE = `from replicated_log import Log
+
+log = Log("8080", "8081", "8082", raise_on_timeout=True)
+log.append("World", key="greeting-1", w="majority", timeout=30)
+for event in log.follow(query="last=1"):  # Until Ctrl-C.
+    if "seq" in event:  # Otherwise it is a reset.
+        print(event["seq"], event["message"])`;
+const PYTHON_DECIDE_EXAMPLE = `from replicated_log import Log
+
+log = Log("8080", "8081", "8082")
+
+def book(history):
+    return None if history else {"message": "booked", "tags": ["seat:7"]}
+
+print(log.decide(["seat:7"], book)["seq"])
+print(log.decide(["seat:7"], book))`;
 const NOT_OK = '405 instead of 200';
 const UNLISTED_STATUS = /data\/type must be equal to constant, data\/status must be .*/;
 
@@ -93,7 +110,16 @@ export const DIFFERENCES: readonly Difference[] = [
     changelog: '`SILENCE_S`',
   },
   {
-    failures: failuresOf('python', { 'Log.__init__': 'lacks the parameter raise_on_timeout' }),
+    failures: [
+      ...failuresOf('python', { 'Log.__init__': 'lacks the parameter raise_on_timeout' }),
+      ...failuresOf(`docs/reference/python.md: ${PYTHON_APPEND_EXAMPLE}`, {
+        'the example': PRINTS_NOTHING,
+      }),
+      // It works, but the failed example above has not appended seq 2.
+      ...failuresOf(`docs/reference/python.md: ${PYTHON_DECIDE_EXAMPLE}`, {
+        'the example': /.*\nprints\n2\nNone/s,
+      }),
+    ],
     why: 'Without it, a timeout returned a receipt for a message that a failover could lose.',
     changelog: '`raise_on_timeout`',
   },
