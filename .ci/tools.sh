@@ -68,8 +68,7 @@ install_python_apps() {
 }
 
 install_runtimes() {
-  on_platform pinned node --version && on_platform node-20.19 node --version && on_platform node-22 node --version &&
-    make --silent print-bun
+  on_platform pinned node --version && on_platform node-26.0 node --version && make --silent print-bun
 }
 
 # install_tools PROGRAM:PACKAGE...: the tools of the gate, and these from Debian.

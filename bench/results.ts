@@ -73,7 +73,7 @@ export function readResults(path: string): Results {
   return JSON.parse(readFileSync(path, 'utf8')) as Results;
 }
 
-/** `Node 20.20.2`, or the command and version of another runtime. */
+/** `Node 26.15.1`, or the command and version of another runtime. */
 function runtimeName(): string {
   const [command, ...args] = settings.runtime as [string, ...string[]];
   const text = execFileSync(command, [...args, '--version'], { encoding: 'utf8' }).trim();

@@ -20,9 +20,6 @@ const isQuick = isOn('QUICK');
 const full: SliceTimes = { repetitions: 5, warmUpMs: 100, measureMs: 300, firstMs: 2000 };
 const quick: SliceTimes = { repetitions: 3, warmUpMs: 50, measureMs: 150, firstMs: 600 };
 
-/** `tsx` distorts the figures of clients and servers, so it is loaded only where it is needed. */
-const runsTypeScript = Boolean(Reflect.get(process.features, 'typescript'));
-
 export const settings = {
   isQuick,
   /** Names of the scenarios to run; empty for all. */
@@ -37,10 +34,8 @@ export const settings = {
   bun: env.BUN || 'bun',
   /** The interpreter of the `python` scenario, for our client and for Celery. */
   python: env.PYTHON || 'python3',
-  /** The Node options of the processes that generate load. */
-  execArgv: runsTypeScript ? [] : process.execArgv,
-  /** The command that runs the servers: node, or Bun. */
-  runtime: runsTypeScript && env.RUNTIME === undefined ? [process.execPath] : RUNTIME,
+  /** The command that runs the servers: node, or Bun. It omits `tsx`, which distorts the figures. */
+  runtime: env.RUNTIME === undefined ? [process.execPath] : RUNTIME,
   path: [env.PATH, ...listServerDirectories()].join(':'),
   /** The disk scenarios write to this directory. */
   diskDirectory: env.BENCH_DIR ?? tmpdir(),

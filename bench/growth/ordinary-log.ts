@@ -47,8 +47,7 @@ export class OrdinaryLog {
     await this.restart();
     await this.#appendTo(length - 2 * OPEN_MESSAGES);
     const countSegments = () => this.#listFiles().filter((name) => name.startsWith('log-')).length;
-    for (const before = countSegments(); countSegments() === before; )
-      await this.append(FILL_BATCH);
+    for (const before = countSegments(); countSegments() === before;) await this.append(FILL_BATCH);
     await this.#appendTo(this.length + OPEN_MESSAGES);
     while (this.#listFiles().some((name) => name.endsWith('.bin.new'))) await sleep(POLL_MS);
     await this.stop();

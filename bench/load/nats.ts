@@ -24,7 +24,7 @@ export class NatsProtocol implements Protocol {
   }
 
   responseEnd(bytes: Buffer, start: number, end: number): number {
-    for (let at = start; at < end; ) {
+    for (let at = start; at < end;) {
       const lineEnd = bytes.indexOf(LINE_END, at);
       if (lineEnd < 0 || lineEnd + 2 > end) return -1;
       const line = bytes.toString('latin1', at, lineEnd);

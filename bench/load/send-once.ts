@@ -18,7 +18,7 @@ export function sendOnce(port: number, protocol: Protocol, timeoutMs = 60_000): 
       socket.write(protocol.greeting);
       socket.write(protocol.request);
     });
-    socket.on('data', (chunk) => {
+    socket.on('data', (chunk: Buffer) => {
       response = Buffer.concat([response, chunk]);
       try {
         if (protocol.responseEnd(response, 0, response.length) < 0) return;

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { temporaryDirectory } from '../measure/cleanup.ts';
 import { settings } from '../settings.ts';
 import { findCelery } from './python.ts';
-import { canNatsSync, isOlder, type Peer } from './versions.ts';
+import { canNatsSync, type Peer } from './versions.ts';
 
 /** The command of each peer that is a program, and how to install it. */
 const SERVERS = {
@@ -17,7 +17,7 @@ const SERVERS = {
 } as const satisfies Record<Exclude<Peer, 'celery'>, unknown>;
 
 /** The versions of the peers that can run, and a hint for each other peer. */
-export function findPeers(path = settings.path, nodeVersion = process.versions.node) {
+export function findPeers(path = settings.path) {
   const versions: Record<string, string> = {};
   const hints: string[] = [];
   const skip = (name: string, reason: string) => hints.push(`skipping ${name}: ${reason}`);
@@ -25,8 +25,6 @@ export function findPeers(path = settings.path, nodeVersion = process.versions.n
     const { stdout } = spawnSync(command, ['--version'], { encoding: 'utf8', env: { PATH: path } });
     const version = /\d+(\.\d+)+/.exec(stdout ?? '')?.[0];
     if (version === undefined) skip(name, `${command} is not in the PATH; try ${install}`);
-    else if (name === 'postgres' && isOlder(nodeVersion, '22.12'))
-      skip(name, 'pg-boss needs Node 22.12 or later');
     else versions[name] = version;
   }
   if (versions.nats !== undefined && !canNatsSync(versions.nats))

@@ -13,6 +13,6 @@ export function canNatsSync(version: string | undefined): boolean {
   return version !== undefined && !isOlder(version, '2.10');
 }
 
-export function isOlder(version: string, other: string): boolean {
+function isOlder(version: string, other: string): boolean {
   return version.localeCompare(other, 'en', { numeric: true }) < 0;
 }

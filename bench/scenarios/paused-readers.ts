@@ -54,7 +54,7 @@ async function pause({ port, pid }: MeasuredProcess): Promise<void> {
     socket.write(`GET /messages?tags=paid HTTP/1.1\r\n${headers}\r\n\r\n`);
     return socket;
   });
-  for (let isIdle = false; !isIdle; ) {
+  for (let isIdle = false; !isIdle;) {
     const before = readCpuMs(pid);
     await sleep(IDLE_MS);
     isIdle = readCpuMs(pid) - before < IDLE_MS / 20;

@@ -5,10 +5,9 @@ import { once } from 'node:events';
 import { request as httpRequest, type ServerResponse } from 'node:http';
 import { join } from 'node:path';
 import { buffer, text } from 'node:stream/consumers';
-import { before, describe, it, type TestContext } from 'node:test';
+import { describe, it, type TestContext } from 'node:test';
 import { build } from 'esbuild';
 import { ROOT } from '../../harness/manual/pages.ts';
-import { openNode } from '../../harness/platforms/platforms.ts';
 import { type HasUrl, messages, request } from '../../harness/support/http/client.ts';
 import { startProxy } from '../../harness/support/http/http-proxy.ts';
 import { startRecovered } from '../../harness/support/nodes/local.ts';
@@ -19,7 +18,6 @@ const { options } = await import(new URL('../../harness/support/bundle.mjs', imp
 
 const PROGRAM = join(ROOT, 'e2e/client/environments/program.mjs');
 const CLIENT = join(ROOT, 'node_modules/.cache/environments/client.cjs');
-const NODE_20 = '20.20.2';
 const TOKEN = 'a-secret-of-clients';
 /** A random UUID: version 4, with the variant of RFC 9562. */
 const UUID = /^[\da-f]{8}-[\da-f]{4}-4[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/;
@@ -36,16 +34,12 @@ const MESSAGES = [
 
 /** The environment of the program. */
 interface Setup {
-  /** The version of Node; by default that of this process. */
-  readonly nodeVersion?: string;
   /** The size of the connection pool of `fetch`. */
   readonly connections?: number;
   /** Jest's fake timers, or the APIs for `mock.timers` of `node:test`. */
   readonly timers?: 'jest' | readonly string[];
   /** By default timers are faked after the first append. */
   readonly fakesTimersBeforeImport?: boolean;
-  /** Whether the program ends with `process.exit()`. */
-  readonly callsExit?: boolean;
   readonly mock?: { readonly otherPaths: number | 'throw'; readonly readsBodyFirst?: boolean };
 }
 
@@ -75,8 +69,7 @@ async function runProgram({ url }: HasUrl, setup: Setup = {}): Promise<Result> {
   await bundling;
   const argument = JSON.stringify({ ...setup, client: CLIENT, url, token: TOKEN });
   const args = ['--no-warnings', PROGRAM, argument];
-  const [node] = setup.nodeVersion ? (await openNode(setup.nodeVersion)).command : [];
-  const child = spawn(node ?? process.execPath, args, { env: {}, timeout: DEADLINE_MS });
+  const child = spawn(process.execPath, args, { env: {}, timeout: DEADLINE_MS });
   const [[code], stdout, stderr] = await Promise.all([
     once(child, 'close'),
     text(child.stdout),
@@ -173,12 +166,6 @@ const FAKE_TIMERS: Record<string, Setup> = {
     timers: ['setTimeout', 'setInterval', 'Date'],
     fakesTimersBeforeImport: true,
   },
-  // With a mocked setImmediate, even a bare `fetch` keeps a process of Node 20 alive, and hangs on later versions.
-  'all mock timers of node:test': {
-    timers: ALL_MOCK_TIMERS,
-    callsExit: true,
-    nodeVersion: NODE_20,
-  },
   "Jest's fake timers": { timers: 'jest' },
   "Jest's fake timers, enabled before the import": {
     timers: 'jest',
@@ -187,9 +174,6 @@ const FAKE_TIMERS: Record<string, Setup> = {
 };
 
 describe('a program appends sequentially and concurrently, and exits', { concurrency: 4 }, () => {
-  // The download blocks this process, and with it the nodes and proxies of concurrent tests.
-  before(() => openNode(NODE_20));
-
   for (const [name, reject] of Object.entries(REJECTIONS)) {
     it(`behind a proxy that ${name} except for /messages, /health and /members`, (t) =>
       checkWithNode(t, {}, (node) =>

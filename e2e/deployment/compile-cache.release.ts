@@ -7,12 +7,8 @@ import { Checkout } from '../../harness/deploy/checkout.ts';
 import { freePorts } from '../../harness/support/nodes/port.ts';
 import { assertStartedFromCache } from './compile-cache.ts';
 
-const noTypeScript = !Reflect.get(process.features, 'typescript') && 'needs Node 22.18 or later';
-
 describe('the compile cache', { skip: process.platform === 'win32' }, () => {
-  it('of `make up` is private to its user, and outlasts `make down`', {
-    skip: noTypeScript,
-  }, async (t) => {
+  it('of `make up` is private to its user, and outlasts `make down`', async (t) => {
     const checkout = new Checkout();
     t.after(() => checkout.remove());
     fs.unlinkSync(join(checkout.path, 'node_modules'));

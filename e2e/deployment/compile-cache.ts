@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
  */
 export function assertStartedFromCache(output: string): void {
   const lines = output.split('\n');
-  // Node 26 also reads the sources without their types from the cache; Node 22 only compiled code.
+  // Node also reads the sources without their types from the cache.
   const misses = lines.filter((line) => /reading cache (?!.*success)|was rejected/.test(line));
   assert.deepEqual(misses, []);
 

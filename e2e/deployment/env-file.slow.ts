@@ -111,8 +111,7 @@ describe('.env', () => {
   }
 
   for (const [platform, open] of [
-    ['Node 20.19', PLATFORMS['node-20.19']],
-    ['Node 22', PLATFORMS['node-22']],
+    ['Node 26.0', PLATFORMS['node-26.0']],
     ['the pinned Node', () => openNode(PINNED_NODE)],
   ] as const) {
     it(`gives local processes exactly its variables on ${platform}`, async (t) => {

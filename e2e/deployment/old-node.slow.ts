@@ -4,11 +4,11 @@ import { spawnSync } from 'node:child_process';
 import { it } from 'node:test';
 import { Checkout } from '../../harness/deploy/checkout.ts';
 
-const OLD = "Object.defineProperty(process.versions,'node',{value:'18.20.8'})";
+const OLD = "Object.defineProperty(process.versions,'node',{value:'24.16.0'})";
 const NODE_OPTIONS = `--import=data:text/javascript,${encodeURIComponent(OLD)}`;
 
 for (const target of ['up', 'acceptance', 'test', 'package']) {
-  it(`make ${target} fails on Node 18, with the required version`, (t) => {
+  it(`make ${target} fails on Node 24, with the required version`, (t) => {
     const checkout = new Checkout();
     t.after(() => checkout.remove());
     const env = { ...checkout.env, NODE_OPTIONS };
@@ -20,6 +20,6 @@ for (const target of ['up', 'acceptance', 'test', 'package']) {
       encoding: 'utf8',
     });
     assert.notEqual(status, 0);
-    assert.match(stderr, /^replicated-log needs Node 20\.19 or later; this is Node 18\.20\.8 /);
+    assert.match(stderr, /^replicated-log needs Node 26 or later; this is Node 24\.16\.0 /);
   });
 }

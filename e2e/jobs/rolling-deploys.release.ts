@@ -1,11 +1,10 @@
-/** Rolling deploys of an application with jobs, a schedule and rate limits, from the installed package on Node 22. */
+/** Rolling deploys of an application with jobs, a schedule and rate limits, from the installed package. */
 import assert from 'node:assert/strict';
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { copyProject } from '../../harness/deploy/tarball.ts';
 import { ROOT } from '../../harness/manual/pages.ts';
-import { PLATFORMS } from '../../harness/platforms/platforms.ts';
 import { clientOf } from '../../harness/sdk/client/support.ts';
 import { listEvents } from '../../harness/sdk/events/support.ts';
 import { CommandRun } from '../../harness/support/command.ts';
@@ -48,7 +47,6 @@ it('deploys a new job type, rolls back and deploys again, while masters are kill
   const project = await copyProject(newDirectory(t));
   const app = join(project, 'app.js');
   copyFileSync(join(ROOT, 'e2e/jobs/rolling-deploys-app.mjs'), app);
-  const [node = ''] = (await PLATFORMS['node-22']()).command;
   const members = await processes.startMembers(t, 3, { ...SHORT_ELECTION_TIMEOUT, ...TOKENS });
   const log = clientOf(members.nodes, { token: TOKENS.APPEND_TOKEN, signal: t.signal });
   const events = new EventLog(log, DEFINITIONS);
@@ -56,7 +54,11 @@ it('deploys a new job type, rolls back and deploys again, while masters are kill
   const runs: CommandRun[] = [];
   const start = async (VERSION: string) => {
     const env = { NODES: members.urls.join(), TOKEN: TOKENS.APPEND_TOKEN };
-    const run = new CommandRun(t, [node, app], { ...env, VERSION, RATES: JSON.stringify(RATES) });
+    const run = new CommandRun(t, [process.execPath, app], {
+      ...env,
+      VERSION,
+      RATES: JSON.stringify(RATES),
+    });
     runs.push(run);
     await waitFor('a start', () => run.errors.includes('started') || run.child.exitCode !== null);
     return run;

@@ -349,7 +349,7 @@ describe('the metrics of the alerts', { concurrency: 4 }, () => {
       const master = await startRecovered(t, []);
       const mailer = await new ConsumerAt(master).create({ maxAttempts: 1, maxInFlight: DEAD_MAX });
       await mustAppend(master, { messages: Array(DEAD_MAX).fill('job') });
-      for (let dead = 0; dead < DEAD_MAX; ) {
+      for (let dead = 0; dead < DEAD_MAX;) {
         await metrics.expect(master, { dead, stopped: 0 });
         const nack = (await mailer.take({ max: DEAD_MAX / 2 })).map(({ id }) => ({ id }));
         await mailer.take({ nack, max: 0 });

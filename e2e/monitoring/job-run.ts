@@ -91,7 +91,7 @@ export class JobRun {
   }
 
   async #work(): Promise<void> {
-    for (let jobs = await this.#consumer.take({ max: STEP_JOBS }); jobs.length > 0; ) {
+    for (let jobs = await this.#consumer.take({ max: STEP_JOBS }); jobs.length > 0;) {
       const stuck = jobs.filter(({ seq }) => this.#options.hasStuckJob && seq === 1);
       jobs = await this.#consumer.take({
         ack: idsOf(jobs.filter((job) => !stuck.includes(job))),

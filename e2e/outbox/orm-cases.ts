@@ -1,5 +1,5 @@
 /**
- * The cases that orms.release.ts runs through each library, under Node 22 or Bun. `LIBRARY` is the path of a compiled
+ * The cases that orms.release.ts runs through each library, under Node or Bun. `LIBRARY` is the path of a compiled
  * module of orm-app/, and `LOG_URL` is a node.
  */
 import assert from 'node:assert/strict';

@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import pg from 'pg';
 import { NPM_ENV, runIn } from '../../harness/deploy/shop.ts';
 import { ROOT } from '../../harness/manual/pages.ts';
-import { PLATFORMS, type Platform } from '../../harness/platforms/platforms.ts';
+import { PLATFORMS, type Platform, THIS_NODE } from '../../harness/platforms/platforms.ts';
 import { installOrmApp } from '../../harness/sdk/postgres/orm-install.ts';
 import { processes } from '../../harness/support/nodes/processes.ts';
 import { skipWithoutPostgres as skip, startPostgres } from '../../harness/support/postgres.ts';
@@ -38,7 +38,6 @@ const DRIZZLE_SCHEMA = `import { integer, pgTable } from 'drizzle-orm/pg-core';
 export const orders = pgTable('orders', { id: integer(), total: integer() });`;
 
 it('replicated-log/postgres', { skip }, async (suite) => {
-  const node = await PLATFORMS['node-22']();
   const project = await installOrmApp(suite);
   const { url } = await processes.startRecovered(suite, []);
 
@@ -59,7 +58,7 @@ it('replicated-log/postgres', { skip }, async (suite) => {
   for (const [subject, file] of Object.entries(CASES)) {
     for (const library of LIBRARIES)
       await suite.test(`${subject} passes the cases with ${library}`, () =>
-        runCases(node, library, file),
+        runCases(THIS_NODE, library, file),
       );
 
     await suite.test(`${subject} passes the cases with Bun.sql`, async () =>
@@ -69,11 +68,11 @@ it('replicated-log/postgres', { skip }, async (suite) => {
 
   // `follow` rejects this version.
   await suite.test('the outbox passes the cases with postgres-js-3', () =>
-    runCases(node, 'postgres-js-3', CASES['the outbox']),
+    runCases(THIS_NODE, 'postgres-js-3', CASES['the outbox']),
   );
 
   await suite.test('a read model passes the cases with PGlite', () =>
-    runCases(node, 'pglite', CASES['a read model']),
+    runCases(THIS_NODE, 'pglite', CASES['a read model']),
   );
 
   /** Runs the drizzle-kit of `folder` beside an outbox with one row and a read model, and returns both. */
@@ -94,7 +93,7 @@ it('replicated-log/postgres', { skip }, async (suite) => {
     const directory = join(project, folder);
     writeFileSync(join(directory, 'schema.ts'), DRIZZLE_SCHEMA);
     writeFileSync(join(directory, 'drizzle.config.ts'), `export default ${JSON.stringify(config)}`);
-    await runIn(directory, `'${node.command[0]}' node_modules/.bin/drizzle-kit push --force`);
+    await runIn(directory, `'${process.execPath}' node_modules/.bin/drizzle-kit push --force`);
     await assert.doesNotReject(pool.query('SELECT total FROM orders'), 'the push has not run');
     return { outbox, model };
   };

@@ -64,7 +64,7 @@ it('the SQL example, from an installed package', async (suite) => {
 
   const runProgram = (source: string) => {
     writeFileSync(join(directory, 'program.mjs'), source);
-    return runIn(directory, 'node --import tsx program.mjs');
+    return runIn(directory, 'node program.mjs');
   };
 
   // This project has the PGlite that the page tells users to install.

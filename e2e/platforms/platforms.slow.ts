@@ -1,6 +1,6 @@
 /**
  * Runs `suite/` against the installed package. `PLATFORMS` has names from `platforms.ts`, or is
- * `all`. The default is Node 20.19 and 22.
+ * `all`. The default is the oldest supported Node.
  */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -22,7 +22,7 @@ import { newDirectory } from '../../harness/support/directory.ts';
 const SUITE_MS_MAX = 600_000;
 const BUNDLE = 'platform.test.mjs';
 
-const wanted = process.env.PLATFORMS || 'node-20.19 node-22';
+const wanted = process.env.PLATFORMS || 'node-26.0';
 const names = wanted === 'all' ? Object.keys(PLATFORMS) : wanted.trim().split(/[ ,]+/);
 
 async function runSuite(project: string, platform: Platform) {
@@ -32,7 +32,7 @@ async function runSuite(project: string, platform: Platform) {
     bundle: true,
     platform: 'node',
     format: 'esm',
-    target: 'node20',
+    target: 'node26',
     external: ['replicated-log'],
     // The OpenTelemetry SDK is CommonJS, and requires Node's modules.
     banner: {

@@ -1,4 +1,4 @@
-/** The manual's read model in SQLite, from the installed package on Node 22, with kills and retention. */
+/** The manual's read model in SQLite, from the installed package, with kills and retention. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -6,10 +6,9 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { copyProject } from '../../harness/deploy/tarball.ts';
 import { readSection } from '../../harness/manual/pages.ts';
-import { PLATFORMS } from '../../harness/platforms/platforms.ts';
 import { clientOf } from '../../harness/sdk/client/support.ts';
 import { CommandRun } from '../../harness/support/command.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
@@ -35,14 +34,13 @@ it('applies each event once despite kills, and restarts after retention has pass
   const project = await copyProject(newDirectory(t));
   writeFileSync(join(project, 'model.js'), MODEL);
   writeFileSync(join(project, 'dump.js'), DUMP);
-  const [node = ''] = (await PLATFORMS['node-22']()).command;
   const master = await processes.startMaster(t, []);
   const log = clientOf([master]);
   const events = new EventLog(log, { 'seat-booked': event<{ seat: string; cents: number }>() });
   let booked = 0;
   const book = () => events.append({ type: 'seat-booked', seat: 'a', cents: ++booked });
   const runUntil = async (output: string, extraMs = 0) => {
-    const run = new CommandRun(t, [node, join(project, 'model.js'), master.url], {});
+    const run = new CommandRun(t, [process.execPath, join(project, 'model.js'), master.url], {});
     await waitFor(output, () => run.output.includes(output), 15_000 + DEADLINE_MS);
     await sleep(extraMs);
     run.child.kill('SIGKILL');
@@ -54,7 +52,8 @@ it('applies each event once despite kills, and restarts after retention has pass
     while (isWriting) await Promise.all([book(), log.append('other'), book(), sleep(1)]);
   };
   const kill = async () => {
-    for (const ms of fc.sample(fc.nat(50), { seed: 1, numRuns: 20 })) await runUntil('saved', ms);
+    for (const ms of await fc.sample(fc.nat(50), { seed: 1, numRuns: 20 }))
+      await runUntil('saved', ms);
   };
   await Promise.all([
     write(),
@@ -67,7 +66,7 @@ it('applies each event once despite kills, and restarts after retention has pass
   await runUntil(`saved ${seq + 2}-`);
   assert.equal(await log.trim(seq + 2), seq + 2);
   await runUntil(`saved ${(await book()).seq}-`);
-  const dump = execFileSync(node, ['--no-warnings', join(project, 'dump.js')], {
+  const dump = execFileSync(process.execPath, ['--no-warnings', join(project, 'dump.js')], {
     encoding: 'utf8',
   });
   assert.equal(dump.trim(), range(1, booked).join());

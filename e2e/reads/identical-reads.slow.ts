@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { serve } from '../../harness/server/api/serve.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
 import type { LogView, NodePort } from '../../src/lib/server/api/ports.ts';
@@ -80,7 +80,7 @@ function* encodeFrames(
     yield encode(from, from - 1, true, true);
   }
   yield encode(from, from - 1, true, false);
-  for (let seq = from; seq <= to; ) {
+  for (let seq = from; seq <= to;) {
     const end = frameEnd(log, keys, seq, to, bytesMax);
     yield encode(seq, end, false, false);
     seq = end + 1;
@@ -136,7 +136,7 @@ describe('GET /messages on every node', () => {
     const incarnations = fc.array(masterLifetime, { minLength: 1, maxLength: 6 });
     const pages = fc.array(paging, { minLength: 4, maxLength: 8 });
     await fc.assert(
-      fc.asyncProperty(incarnations, pages, async (masters, requests) => {
+      fc.property(incarnations, pages, async (masters, requests) => {
         runs += 1;
         const path = join(directory, String(runs));
         const storage = await openDisk(path);

@@ -1,4 +1,4 @@
-/** The runner's download of the pinned Node, with the real npm and a mock registry. */
+/** The download of the pinned Node, with the real npm and a mock registry. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -8,7 +8,7 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { PINNED_NODE, PLATFORMS } from '../../harness/platforms/platforms.ts';
+import { PINNED_NODE } from '../../harness/platforms/platforms.ts';
 import { CommandRun } from '../../harness/support/command.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
 
@@ -47,61 +47,34 @@ function createPackage(t: TestContext) {
   return { integrity, serve };
 }
 
-/** Starts the runner on Node 20, and asserts that a test passes on that same Node. */
-async function passOnNode20(t: TestContext, env: NodeJS.ProcessEnv): Promise<CommandRun> {
-  const node20 = await PLATFORMS['node-20.19']();
-  const SCRIPT = join(newDirectory(t), 'script');
-  fs.writeFileSync(SCRIPT, 'pass');
-  const line = ['node', 'harness/runner/start.mjs', 'e2e/runner/fixtures/scripted.ts'];
-  const run = new CommandRun(t, line, { ...node20.env, ...env, SCRIPT, EXPECTED_NODE: '20.19.0' });
-  assert.match(await run.succeeded(), /^2 passed/m);
-  return run;
+/** Runs a statement that can use the exports of `download.ts` and `platforms.ts`. */
+function run(t: TestContext, env: NodeJS.ProcessEnv, statement: string): CommandRun {
+  const program = `import { downloadNode } from './harness/platforms/download.ts';
+    import { openNode } from './harness/platforms/platforms.ts';
+    ${statement};`;
+  return new CommandRun(t, [process.execPath, '--input-type=module', '-e', program], env);
 }
 
-describe('the download of the pinned Node', { concurrency: 2 }, () => {
-  const failures: Record<string, RequestListener> = {
-    'never responds': () => {},
-    'closes the connection': ({ socket }) => socket.destroy(),
-    'returns 503': (_, response) => response.writeHead(503).end(),
-  };
-  for (const [how, respond] of Object.entries(failures)) {
-    it(`falls back without a retry if the registry ${how}`, async (t) => {
-      const { env, requests } = await startRegistry(t, respond);
-      const { output } = await passOnNode20(t, env);
-      assert.match(output, /^Using Node 20.*registry is unreachable/);
-      assert(requests.length <= 1, requests.join());
-    });
-  }
-
-  it('is announced with its size and the way to opt out', async (t) => {
-    const { env } = await startRegistry(t, (_, response) => response.writeHead(404).end());
-    const { errors } = await passOnNode20(t, env);
-    assert.match(errors, /^Downloading node-.* \d+ MB.*\n.*TEST_THIS_NODE=1/m);
-  });
-
-  it('sends no request with TEST_THIS_NODE=1', async (t) => {
-    const { env, requests } = await startRegistry(t, createPackage(t).serve);
-    await passOnNode20(t, { ...env, TEST_THIS_NODE: '1' });
-    assert.deepEqual(requests, []);
-  });
-
+describe('the download of the pinned Node', {
+  concurrency: 2,
+  skip: process.platform !== 'linux',
+}, () => {
   it("discards a package that matches the registry's hash, but not the pinned one", async (t) => {
     const { env, cache } = await startRegistry(t, createPackage(t).serve);
-    const { output } = await passOnNode20(t, env);
-    assert.match(output, /does not match its pinned hash/);
+    const { code, errors } = await run(t, env, `await openNode('${PINNED_NODE}')`).ended;
+    assert.equal(code, 1);
+    assert.match(errors, /does not match its pinned hash/);
     assert.deepEqual(fs.readdirSync(cache), []);
   });
 
   it('caches a package with the expected hash', async (t) => {
     const { integrity, serve } = createPackage(t);
     const { env, cache, requests } = await startRegistry(t, serve);
-    const program = `import { downloadNode } from './harness/platforms/download.ts';
-      await downloadNode('fake', '${PINNED_NODE}', { integrity: '${integrity}', isOptional: true });`;
-    const line = [process.execPath, '--import=tsx', '--input-type=module', '-e', program];
-    await new CommandRun(t, line, env).succeeded();
+    const download = `await downloadNode('fake', '${PINNED_NODE}', '${integrity}')`;
+    await run(t, env, download).succeeded();
     assert.equal(fs.readFileSync(join(cache, `fake@${PINNED_NODE}/node`), 'utf8'), 'fake');
     requests.length = 0;
-    await new CommandRun(t, line, env).succeeded();
+    await run(t, env, download).succeeded();
     assert.deepEqual(requests, []);
   });
 });

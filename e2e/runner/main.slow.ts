@@ -1,9 +1,8 @@
 /** The runner's exit code, reruns and summary. */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { PINNED_NODE, PLATFORMS } from '../../harness/platforms/platforms.ts';
 import { CommandRun } from '../../harness/support/command.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
 
@@ -11,10 +10,10 @@ const RUNNER = 'harness/runner/start.mjs';
 const FIXTURE = 'e2e/runner/fixtures/scripted.ts';
 
 /** Runs the fixture. `unused` is the part of the script that no run has reached. */
-async function runScript(t: TestContext, script: string, env = {}, node = process.execPath) {
+async function runScript(t: TestContext, script: string, env = {}) {
   const SCRIPT = join(newDirectory(t), 'script');
   writeFileSync(SCRIPT, script);
-  const run = new CommandRun(t, [node, RUNNER, FIXTURE], { SCRIPT, ...env });
+  const run = new CommandRun(t, [process.execPath, RUNNER, FIXTURE], { SCRIPT, ...env });
   const { code, output } = await run.ended;
   const summary = output.trim().split('\n\n').at(-1);
   return { code, summary, unused: readFileSync(SCRIPT, 'utf8') };
@@ -43,30 +42,6 @@ describe('the test runner', { concurrency: 3 }, () => {
 
   it('fails a file that ends its process with 0 after a whole suite has passed', async (t) => {
     assert.equal((await runScript(t, 'exit-late exit-late')).code, 1);
-  });
-
-  describe('on Node 20', () => {
-    async function runOnNode20(t: TestContext, script: string, env = {}) {
-      const { HOME, XDG_CACHE_HOME } = process.env;
-      const node20 = await PLATFORMS['node-20.19']();
-      return runScript(t, script, { HOME, XDG_CACHE_HOME, ...node20.env, ...env }, 'node');
-    }
-
-    it('uses the pinned Node', async (t) => {
-      const { code } = await runOnNode20(t, 'pass', { EXPECTED_NODE: PINNED_NODE });
-      assert.equal(code, 0);
-    });
-
-    it('uses tsx if the pinned Node does not start, and still detects an early exit', async (t) => {
-      // No folder can be created below a file.
-      const env = { XDG_CACHE_HOME: resolve(FIXTURE), EXPECTED_NODE: '20.19.0' };
-      const summary = `flaky: ${FIXTURE}\n2 passed, 0 failed, 1 skipped`;
-      assert.deepEqual(await runOnNode20(t, 'exit-late pass', env), {
-        code: 0,
-        summary,
-        unused: '',
-      });
-    });
   });
 
   for (const [word, how] of Object.entries({

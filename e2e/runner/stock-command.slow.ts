@@ -1,4 +1,4 @@
-/** The bare `node --test`, in copies of the project whose quick tests are replaced. */
+/** The bare `node --test`, in copies of the project whose files are empty. */
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -6,35 +6,33 @@ import * as fs from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { describe, it, type TestContext } from 'node:test';
-import { PLATFORMS, type PlatformName } from '../../harness/platforms/platforms.ts';
+import { openNode } from '../../harness/platforms/platforms.ts';
 import { selectFiles } from '../../harness/runner/selection.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
 
-const HANDOVER = 'test/stock-command.test.mjs';
+/** It cannot load TypeScript, so it finds only the one test file in JavaScript. */
+const OLD_NODE = '20.19.0';
 
 function writeFile(path: string, content: string): void {
   fs.mkdirSync(dirname(path), { recursive: true });
   fs.writeFileSync(path, content);
 }
 
-/** Creates an empty file for each file of the project, except the tests in `test/` if `withTests` is false. */
-function createSkeleton(t: TestContext, { withTests }: { withTests: boolean }): string {
+/** Creates an empty file for each file of the project. */
+function createSkeleton(t: TestContext): string {
   const project = newDirectory(t);
   const args = ['ls-files', '-z', '--cached', '--others', '--exclude-standard'];
   for (const file of execFileSync('git', args, { encoding: 'utf8' }).split('\0')) {
-    const isOmitted = !withTests && /^test\/.*\.test\.ts$/.test(file);
-    if (isOmitted || !fs.statSync(file, { throwIfNoEntry: false })?.isFile()) continue;
+    if (!fs.statSync(file, { throwIfNoEntry: false })?.isFile()) continue;
     writeFile(join(project, file), file.endsWith('.json') ? '{}' : '');
   }
   return project;
 }
 
-async function runStockCommand(project: string, platform: PlatformName) {
-  const { HOME, XDG_CACHE_HOME } = process.env;
-  const env = { HOME, XDG_CACHE_HOME, ...(await PLATFORMS[platform]()).env };
-  const child = spawn('node', ['--test', '--test-reporter=tap'], {
+async function runStockCommand(project: string, node = process.execPath) {
+  const child = spawn(node, ['--test', '--test-reporter=tap'], {
     cwd: project,
-    env,
+    env: {},
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   const [output, [code]] = await Promise.all([text(child.stdout), once(child, 'close')]);
@@ -42,9 +40,9 @@ async function runStockCommand(project: string, platform: PlatformName) {
 }
 
 describe('node --test', { concurrency: true }, () => {
-  it('runs exactly the quick files on Node 22', async (t) => {
-    const project = createSkeleton(t, { withTests: true });
-    const { code, output } = await runStockCommand(project, 'node-22');
+  it('runs exactly the quick files', async (t) => {
+    const project = createSkeleton(t);
+    const { code, output } = await runStockCommand(project);
     // Node reports a file without tests as a test with the file's name.
     const names = [...output.matchAll(/^ok \d+ - (.+)$/gm)].map(([, name = '']) => name);
     const files = names.map((name) => relative(project, resolve(project, name)));
@@ -52,22 +50,13 @@ describe('node --test', { concurrency: true }, () => {
     assert.deepEqual(files.sort(), selectFiles('--quick'));
   });
 
-  for (const [body, expectedCode, summary] of [
-    ['', 0, '2 passed, 0 failed'],
-    ['throw new Error()', 1, '1 passed, 1 failed'],
-  ] as const) {
-    it(`hands over to the runner on Node 20, and exits with ${expectedCode} after ${summary}`, async (t) => {
-      const project = createSkeleton(t, { withTests: false });
-      for (const path of ['package.json', 'harness', HANDOVER])
-        fs.cpSync(path, join(project, path), { recursive: true });
-      fs.symlinkSync(resolve('node_modules'), join(project, 'node_modules'));
-      const source = `import { it } from 'node:test'; it('is typed', (): void => { ${body} });`;
-      writeFile(join(project, 'test/typed.test.ts'), source);
-      const { code, output } = await runStockCommand(project, 'node-20.19');
-      assert.equal(code, expectedCode, output);
-      assert.match(output, new RegExp(summary));
-      // Node itself has found no other file.
-      assert.match(output, /^# tests 1$/m);
-    });
-  }
+  it('fails on an old Node, with the required version', async (t) => {
+    const project = createSkeleton(t);
+    const check = 'src/lib/server/runtime/process/node-version.js';
+    for (const path of ['package.json', check, 'test/stock-command.test.mjs'])
+      fs.cpSync(path, join(project, path));
+    const { code, output } = await runStockCommand(project, (await openNode(OLD_NODE)).command[0]);
+    assert.equal(code, 1, output);
+    assert.match(output, /needs Node 26 or later; this is Node 20/);
+  });
 });

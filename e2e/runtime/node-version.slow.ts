@@ -14,7 +14,7 @@ const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const sourceOf = (path: string) => readFileSync(join(ROOT, path), 'utf8');
 
 /** Makes Node report an old version. */
-const OLD = "Object.defineProperty(process.versions,'node',{value:'18.20.8'})";
+const OLD = "Object.defineProperty(process.versions,'node',{value:'24.16.0'})";
 
 describe('a Node version that is too old', () => {
   const needed = JSON.parse(sourceOf('package.json')).engines.node.replace('>=', '');
@@ -26,7 +26,7 @@ describe('a Node version that is too old', () => {
       const run = new CommandRun(t, command, { ...env, NODE_OPTIONS });
       const { code, output, errors } = await run.ended;
       assert.deepEqual([code, output], [78, '']);
-      const expected = `replicated-log needs Node ${needed} or later; this is Node 18.20.8 (`;
+      const expected = `replicated-log needs Node ${needed} or later; this is Node 24.16.0 (`;
       assert(errors.startsWith(expected) && errors.endsWith(')\n'), errors);
     });
 

@@ -123,7 +123,7 @@ function checkKept({ checker, master }: World, nodes: number, name: string): num
   ) as TakeoverChecks;
   const kept = takeovers.acknowledged.filter(({ holders }) => holders.length >= nodes);
   for (const { ids, name: text, holders } of kept) {
-    const isPresent = ids.every((id) => hasEntry(master.node.log, id));
+    const isPresent: boolean = ids.every((id) => hasEntry(master.node.log, id));
     assert(isPresent, `${name}: ${text} was on ${holders.length} nodes, but is lost`);
   }
   return kept.length;

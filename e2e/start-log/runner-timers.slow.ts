@@ -1,4 +1,4 @@
-/** Runs the advice of docs/build/testing.md on Vitest's fake timers, on newer Node versions. */
+/** Runs the advice of docs/build/testing.md on Vitest's fake timers. */
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ import { newDirectory } from '../../harness/support/directory.ts';
 import { DEADLINE_MS } from '../../harness/support/wait.ts';
 
 /** The gate uses only pinned versions. */
-const VERSIONS: PlatformName[] = isInDepth ? ['node-22', 'node-26'] : ['node-22'];
+const VERSIONS: PlatformName[] = isInDepth ? ['node-26.0', 'node-26'] : ['node-26.0'];
 
 const quote = (heading: string, pattern: RegExp) =>
   pattern.exec(readSection('docs/build/testing.md', heading))?.[1] ?? assert.fail(heading);

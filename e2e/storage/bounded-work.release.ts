@@ -159,7 +159,7 @@ const INPUTS: Record<string, Input> = {
     async prepare(master) {
       const consumer = new ConsumerAt(master, 'failing');
       await consumer.create({ orderBy: 'id:', maxAttempts: 1 });
-      for (let left = 9000; left > 0; ) {
+      for (let left = 9000; left > 0;) {
         const ids = idsOf(await consumer.take({ max: Math.min(1000, left) }, LONG_POLL));
         await consumer.take({ nack: ids.map((id) => ({ id })), max: 0 });
         left -= ids.length;

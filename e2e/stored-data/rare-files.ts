@@ -51,7 +51,7 @@ async function fillSegment(master: HasUrl): Promise<void> {
 
 async function writeDeadLetters(master: HasUrl): Promise<void> {
   const billing = await new ConsumerAt(master, 'billing').create({ maxAttempts: 1 });
-  for (let count = 0; count < DEAD_LETTERS; ) {
+  for (let count = 0; count < DEAD_LETTERS;) {
     const ids = idsOf(await billing.take({ max: 20 }));
     await billing.take({ nack: ids.map((id) => ({ id, error: id.padEnd(1000, 'x') })), max: 0 });
     count += ids.length;

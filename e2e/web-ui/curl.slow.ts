@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { openPage } from '../../harness/ui/page.ts';
 
 const { formatCurl } = await openPage({ token: 'none' })('views/curl.js');
@@ -28,7 +28,7 @@ const text = fc.string({
 
 describe('the curl command for an append', () => {
   for (const shell of shells) {
-    it(`passes arbitrary messages unchanged through ${shell}`, () => {
+    it(`passes arbitrary messages unchanged through ${shell}`, async () => {
       const property = fc.property(fc.array(text, { minLength: 1, maxLength: 60 }), (texts) => {
         const [url, ...rest] = curlInput(shell, formatCurl('http://m:1', texts, 'all', '5'));
         assert.equal(url, 'http://m:1/messages');
@@ -37,7 +37,7 @@ describe('the curl command for an append', () => {
         const messages = texts.length === 1 ? { message: texts[0] } : { messages: texts };
         assert.deepEqual(JSON.parse(rest.at(-1) as string), { ...messages, w: 'all' });
       });
-      fc.assert(property, { numRuns: 6, seed: 1 });
+      await fc.assert(property, { numRuns: 6, seed: 1 });
     });
 
     it(`pipes a 200 kB body through stdin in ${shell}`, () => {
@@ -49,13 +49,13 @@ describe('the curl command for an append', () => {
   }
 
   // Fish collapses double backslashes and interprets an escaped quote, even inside single quotes.
-  it('has a printable one-line body without single quotes or double backslashes', () => {
+  it('has a printable one-line body without single quotes or double backslashes', async () => {
     const property = fc.property(text, (message) => {
       const [, json = ''] = / -d '(.*)'$/s.exec(formatCurl('http://m:1', [message], 1, '')) ?? [];
       assert.doesNotMatch(json, /['\p{Cc}\p{Zl}\p{Zp}]|\\\\/u);
       assert.deepEqual(JSON.parse(json), { message, w: 1 });
     });
-    fc.assert(property, { seed: 1 });
+    await fc.assert(property, { seed: 1 });
   });
 
   it('refers to $API_TOKEN instead of embedding the token', async () => {

@@ -2,7 +2,7 @@
  * Generators shared by all properties: JSON, edge-case numbers and strings, nearly valid objects
  * and mutated bytes.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /** Picks from the choices in proportion to their weights. */
 export function weighted<Value>(...choices: [weight: number, arbitrary: fc.Arbitrary<Value>][]) {

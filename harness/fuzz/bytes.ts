@@ -1,7 +1,7 @@
 /** Fuzzes raw HTTP: valid requests with bytes replaced, deleted, duplicated or inserted. */
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { checkValue } from '../openapi/responses.ts';
 import { health } from '../support/http/client.ts';
 import { rawAppend } from '../support/http/raw.ts';
@@ -39,7 +39,7 @@ function sendRaw(port: number, bytes: Buffer): Promise<string> {
     socket.on('timeout', () =>
       reject(new Error('the node neither responded nor closed the connection')),
     );
-    socket.on('data', (chunk) => chunks.push(chunk));
+    socket.on('data', (chunk: Buffer) => chunks.push(chunk));
     socket.on('error', () => {});
     socket.on('close', () => resolve(Buffer.concat(chunks).toString('latin1')));
     socket.end(bytes);

@@ -3,7 +3,7 @@
  * starts with the variable's name and never reveals a token.
  */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   readMasterConfig,
   readSecondaryConfig,

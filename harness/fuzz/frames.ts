@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import http from 'node:http';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { health, request } from '../support/http/client.ts';
 import { type NodeProcess, processes } from '../support/nodes/processes.ts';
 import { halfValid, json, mostly, mutated, text } from './arbitraries.ts';

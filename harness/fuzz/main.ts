@@ -27,7 +27,7 @@ for (const property of chosen) {
     console.log(`ok    ${property.name}: ${count} cases in ${seconds} s`);
   } catch (error) {
     failed += 1;
-    console.log(`FAILED ${property.name}: ${error instanceof Error ? error.message : error}`);
+    console.log(`FAILED ${property.name}:`, error);
   }
   cases += count;
 }

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { IncomingMessage } from 'node:http';
 import { Socket } from 'node:net';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { HttpProblem } from '../../src/lib/protocol/problems.ts';
 import {
   matchesEtag,

@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { append, health } from '../support/http/client.ts';
 import { FakeSecondary, HONEST, type SeenFrame } from '../support/http/fake-secondary.ts';
 import { processes } from '../support/nodes/processes.ts';

@@ -2,7 +2,7 @@
  * A fuzz property and its share of the generated cases. `make fuzz` runs 100,000 cases across all
  * properties, and `npm test` a few. A failure prints the seed, which reproduces the same cases.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 export interface Cases {
   readonly count: number;
@@ -26,9 +26,9 @@ export function pure<Value>(
   check: (value: Value) => void,
 ): Property {
   const run = async ({ count, seed }: Cases) => {
-    fc.assert(
+    await fc.assert(
       fc.property(arbitrary, (value) => check(value)),
-      { numRuns: count, seed, includeErrorInReport: true },
+      { numRuns: count, seed },
     );
   };
   return { name, share, run };
@@ -49,8 +49,8 @@ export function onProcesses<Value>(
     try {
       // No shrinking, because state left by earlier cases may be part of the cause.
       await fc.assert(
-        fc.asyncProperty(arbitrary, async (value) => check(value)),
-        { numRuns: count, seed, endOnFailure: true, includeErrorInReport: true },
+        fc.property(arbitrary, async (value) => check(value)),
+        { numRuns: count, seed, endOnFailure: true },
       );
     } finally {
       await stop();

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import http, { type IncomingHttpHeaders } from 'node:http';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { health, request, setFaults } from '../support/http/client.ts';
 import { EventReader, type ServerEvent } from '../support/http/events.ts';
 import { FAST, type NodeProcess, processes } from '../support/nodes/processes.ts';

@@ -3,7 +3,7 @@
  * can be written into a frame or a record without escaping.
  */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isTagString, splitTags } from '../../src/lib/protocol/tags/tags.ts';
 import { readAppend, readBulk } from '../../src/lib/server/wire/append-body.ts';
 import { parseFilterQuery, tagsField } from '../../src/lib/server/wire/tags.ts';

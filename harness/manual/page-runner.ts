@@ -14,7 +14,7 @@ const NOT_RUNNABLE: readonly [RegExp, string][] = [
     /\b(?:docker|kubectl|make (?:image|swarm))\b/,
     'it needs a container engine; `make swarm-check` covers it',
   ],
-  [/^npx tsx examples/, 'e2e/manual/examples.release.ts runs them'],
+  [/^(?:npx tsx|node) examples\/[\w-]+\.ts/, 'e2e/manual/examples.release.ts runs them'],
   [
     /^(?:cp -R|node) node_modules\//,
     'e2e/package/examples.release.ts runs it in an installed package',
@@ -51,7 +51,7 @@ const NOT_RUNNABLE: readonly [RegExp, string][] = [
   [/^(?:[-{]|id: |proxy_|s2 does |a master and )/, 'it is not a command'],
 ];
 
-const LONE_SECONDARY = `PORT=$((PORT_BASE + 1)) node --import tsx src/secondary.ts &
+const LONE_SECONDARY = `PORT=$((PORT_BASE + 1)) node src/secondary.ts &
 until curl -s 127.0.0.1:$((PORT_BASE + 1))/livez; do sleep 0.1; done`;
 /** A command that starts the demo, with any settings before it and any options after it. */
 const DEMO = /^(?:\w+=\S* )*replicated-log demo\b(?! --help)/;

@@ -67,6 +67,11 @@ const UNLISTED_STATUS = /data\/type must be equal to constant, data\/status must
 
 export const DIFFERENCES: readonly Difference[] = [
   {
+    failures: failuresOf('entry points', { '{"node":">=20.19"}': 'missing' }),
+    why: 'The sources run without a loader, and the workarounds for older versions are gone.',
+    changelog: 'needs Node 26',
+  },
+  {
     failures: [
       ...failuresOf('exports', {
         'events: EventLog.prototype.consume': 'missing',

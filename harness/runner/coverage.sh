@@ -4,8 +4,6 @@
 #   coverage.sh --core   the core's unit tests; requires every line and branch of the core
 #   coverage.sh FILE...  requires nothing
 set -eu
-# tsx would add branches of its own.
-node -e 'process.exit(process.features.typescript ? 0 : 1)' || exec node --import tsx harness/platforms/run-on.ts pinned sh "$0" "$@"
 
 # measure PATTERN COMMAND...: V8 does not count the branches of functions from the compile cache.
 measure() {

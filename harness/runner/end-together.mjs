@@ -17,17 +17,15 @@ function endGroup(leader) {
 /**
  * Re-executes this program in its own process group, which is killed when the original process
  * exits for any reason. Returns only in the new process.
- * @param {() => string[] | Promise<string[]>} chooseNode returns the new process's Node and its options
  */
-export async function endTogether(chooseNode = () => [process.execPath, ...process.execArgv]) {
+export async function endTogether() {
   if (process.env[IS_INSIDE] !== undefined) {
     delete process.env[IS_INSIDE];
     process.stdin.resume().on('close', () => endGroup(process.pid));
     process.stdin.unref();
     return;
   }
-  const [node, ...options] = await chooseNode();
-  const child = spawn(node, [...options, ...process.argv.slice(1)], {
+  const child = spawn(process.execPath, [...process.execArgv, ...process.argv.slice(1)], {
     env: { ...process.env, [IS_INSIDE]: '1' },
     // Nothing is written to the pipe: the child sees it close when this process exits.
     stdio: ['pipe', 'inherit', 'inherit'],

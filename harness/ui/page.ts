@@ -1,22 +1,16 @@
 /** Runs the web UI's modules in Node, with stubs for the browser globals. */
-import module, { type ResolveHook } from 'node:module';
+import { type ResolveHookSync, registerHooks } from 'node:module';
 import type { HealthBody } from '../../src/lib/ui/data/responses.d.ts';
 
 /**
  * A resolve hook that gives each opened page its own module instances, by propagating `?page=N` to
  * all imports.
  */
-const resolve: ResolveHook = (name, context, next) => {
+const resolve: ResolveHookSync = (name, context, next) => {
   const number = /\?page=\d+$/.exec(context.parentURL ?? '')?.[0] ?? '';
   return next(name + number, context);
 };
-// Node 20 has only `register`, which Node 26 deprecates.
-const registerHooks = Reflect.get(module, 'registerHooks');
-if (registerHooks) registerHooks({ resolve });
-else
-  module.register(
-    `data:text/javascript,export const resolve = ${encodeURIComponent(`${resolve}`)}`,
-  );
+registerHooks({ resolve });
 
 interface Modules {
   'data/api.js': typeof import('../../src/lib/ui/data/api.js');

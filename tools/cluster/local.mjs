@@ -17,7 +17,7 @@ const LOG_LIMIT = new URL('log-limit.mjs', import.meta.url).href;
 const STATE = '.cluster';
 /**
  * Node's compile cache, which a node writes when it exits, and `down` keeps. It contains code, so
- * only its owner has access. Node 20 ignores it.
+ * only its owner has access.
  */
 const COMPILE_CACHE = `${ROOT}${STATE}/compile-cache`;
 /** The Authorization header for the commands that `ready.mjs` prints, if API_TOKEN is set. */
@@ -171,9 +171,7 @@ function launch(name) {
     name === 'streams'
       ? [`${ROOT}src/cli.ts`, 'streams', '--port', env.PORT, '--nodes', VOTERS.map(urlOf).join()]
       : [`${ROOT}src/${name.startsWith('s') ? 'secondary' : 'master'}.ts`];
-  // Node 22.18 and later read TypeScript by themselves.
-  const loader = process.features.typescript ? [] : ['--import', 'tsx'];
-  const child = spawn(process.execPath, [...loader, '--import', LOG_LIMIT, ...program], {
+  const child = spawn(process.execPath, ['--import', LOG_LIMIT, ...program], {
     env: { ...env, NODE_COMPILE_CACHE: COMPILE_CACHE },
     detached: true,
     stdio: ['ignore', log, log],

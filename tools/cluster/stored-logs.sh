@@ -56,7 +56,7 @@ format_start() {
   case /$1 in
     */master) say "make up WHERE=local FAILOVER=0 DATA_DIR=$(quote "$(dirname "$1")")" ;;
     */a) say "make up WHERE=local FAILOVER=1 DATA_DIR=$(quote "$(dirname "$1")")" ;;
-    *) say "DATA_DIR=$(quote "$1") npx tsx src/master.ts" ;;
+    *) say "DATA_DIR=$(quote "$1") node src/master.ts" ;;
   esac
 }
 

@@ -25,7 +25,7 @@ describe('a client that appends continuously', () => {
     const client = clientOf([proxy]);
     const sent: string[] = [];
     // No pause between appends, because the client would treat it as an idle period.
-    for (let streamedInARow = 0; streamedInARow < 20; ) {
+    for (let streamedInARow = 0; streamedInARow < 20;) {
       assert(sent.length < 10_000, 'the client never switched to a bulk stream');
       const { length: before } = proxy.requests;
       let isSent = false;

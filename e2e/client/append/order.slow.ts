@@ -191,7 +191,7 @@ describe('the append queue', () => {
     });
     const queue = new SendQueue(transport, nodes, undefined, () => {});
     await setFaults(s1, { errorRate: 1 });
-    for (let requests = -1; requests !== first.requests.length; ) {
+    for (let requests = -1; requests !== first.requests.length;) {
       requests = first.requests.length;
       await queue.append('until one needs no request', { w: 1 });
     }

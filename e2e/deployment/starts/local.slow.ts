@@ -7,7 +7,7 @@ import { waitFor } from '../../../harness/support/wait.ts';
 import { Clone } from './clone.ts';
 import { assertSucceeded, type Settings, type Source, testRow } from './table.ts';
 
-const CLI = 'npx tsx src/cli.ts';
+const CLI = 'node src/cli.ts';
 
 /** Runs `replicated-log demo`, whose `--port` takes the place of `PORT_BASE` on the command line. */
 class DemoClone extends Clone {
@@ -42,8 +42,8 @@ class DemoClone extends Clone {
   /** Starts a command that keeps running, and returns its output so far. */
   async #serve(command: string, ready: RegExp): Promise<Ended> {
     // With `exec`, the signal of `stop` reaches the program.
-    const node = `exec '${process.execPath}' --import tsx`;
-    const script = `cd '${this.path}'; ${command.replace(/(npx tsx|node)(?= src\/)/, node)}`;
+    const node = `exec '${process.execPath}'`;
+    const script = `cd '${this.path}'; ${command.replace(/node(?= src\/)/, node)}`;
     const exported = script.replace(/(DATA_DIR=('[^']*'|\S+)) exec/, 'export $1; exec');
     const server = new CommandRun(this.#t, ['sh', '-c', exported], this.env);
     this.#server = server;
@@ -131,7 +131,7 @@ describe('a directory that `restore` has written', () => {
   async function restore(clone: DemoClone): Promise<void> {
     assertSucceeded(await clone.start({}, 'the environment', {}));
     await clone.append('Kept');
-    const cli = `'${process.execPath}' --import tsx src/cli.ts`;
+    const cli = `'${process.execPath}' src/cli.ts`;
     const commands = `${cli} backup backup --nodes ${clone.port} && ${cli} restore backup restored`;
     assertSucceeded(await clone.run(commands));
     await clone.stop();

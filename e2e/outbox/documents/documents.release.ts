@@ -137,7 +137,7 @@ it('the document service, on three nodes and Postgres', {
     CONVERTER: converter.url,
   };
   const spawn = (program: string, ...args: string[]) => {
-    const command = [process.execPath, '--import', 'tsx', program, ...args];
+    const command = [process.execPath, program, ...args];
     return new CommandRun(
       t,
       ['sh', '-c', 'cd "$0" && exec "$@"', directory, ...command],

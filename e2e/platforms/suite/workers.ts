@@ -70,7 +70,7 @@ check("the shop's start script runs its program once, and returns the exit code"
   const shop = JSON.parse(fs.readFileSync(join(PACKAGE, 'examples/shop/package.json'), 'utf8'));
   const cwd = resolve(fs.mkdtempSync('shop-'));
   fs.writeFileSync(join(cwd, 'main.cjs'), 'console.log("started"); process.exitCode = 3;');
-  const script = shop.scripts.start.replaceAll('--import tsx src/main.ts', 'main.cjs');
+  const script = shop.scripts.start.replaceAll('src/main.ts', 'main.cjs');
   const run = () => execSync(script, { cwd, encoding: 'utf8', stdio: 'pipe' });
   assert.throws(run, { status: 3, stdout: 'started\n', stderr: '' });
 });

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { it } from 'node:test';
 import { promisify } from 'node:util';
 import { ROOT, readSection } from '../../../harness/manual/pages.ts';
-import { PLATFORMS } from '../../../harness/platforms/platforms.ts';
+import { PLATFORMS, THIS_NODE } from '../../../harness/platforms/platforms.ts';
 import { installOrmApp } from '../../../harness/sdk/postgres/orm-install.ts';
 import { processes } from '../../../harness/support/nodes/processes.ts';
 import { skipWithoutPostgres as skip, startPostgres } from '../../../harness/support/postgres.ts';
@@ -79,13 +79,12 @@ function expectRejection(module: string, { hasQueryTimeout }: Fault): RegExp {
 }
 
 it('a read model beside real libraries', { skip, concurrency: 2 }, async (t) => {
-  const node = await PLATFORMS['node-22']();
   const bun = await PLATFORMS.bun();
   const app = await installOrmApp(t, EXAMPLES);
   const postgres = await startPostgres(t, { max_connections: '300' });
   const master = await processes.startRecovered(t, []);
 
-  const run = async (args: string[], { command: [program = ''] } = node) => {
+  const run = async (args: string[], { command: [program = ''] } = THIS_NODE) => {
     const options = { env: USER_ENV, timeout: PROGRAM_TIMEOUT_MS };
     const all = [...args, master.url, postgres.url];
     const { stdout } = await promisify(execFile)(program, all, options);
@@ -109,7 +108,10 @@ it('a read model beside real libraries', { skip, concurrency: 2 }, async (t) => 
 
   const following = Object.entries(LIBRARIES).map(([module, library]) =>
     t.test(`follow needs exactly the reference's conditions with ${module}`, async () => {
-      const row: Row = await run([ROW, 'follow', app, module], module === 'bun-sql' ? bun : node);
+      const row: Row = await run(
+        [ROW, 'follow', app, module],
+        module === 'bun-sql' ? bun : THIS_NODE,
+      );
       const needed = new Set(listFailures(row).map((fault) => VIOLATED[fault] ?? fault));
       const listed = listConditions(library);
       listed.delete(EXEMPT[module] ?? '');

@@ -227,7 +227,7 @@ describe('a merge', () => {
       for (let from = 1; from < 40_000; from += 1000) {
         const tags = seqsOf(from, from + 999).map((seq) => makeTags(seq).join());
         assert.ok(opened.replica.append(tagged(tags), FIRST, []));
-        for (let isIdle = false; !isIdle; ) {
+        for (let isIdle = false; !isIdle;) {
           watched.calls = [];
           isIdle = await Promise.race([settle(opened).then(() => true), setImmediate(false)]);
           const writes = watched.calls.filter((it) => isLookup(it) && it.name === 'writeSync');

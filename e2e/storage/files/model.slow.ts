@@ -383,7 +383,7 @@ class Comparison {
 /** The seqs that match, found as a search does: it skips the spans that cannot match. */
 function matchesIn({ log }: Replica, from: number, to: number, filter: TagFilter): number[] {
   const seqs: number[] = [];
-  for (let seq = from; seq <= to; ) {
+  for (let seq = from; seq <= to;) {
     const span = log.findTagSpan(seq, filter);
     assert.ok(span.from <= seq && seq <= span.to);
     if (span.mayMatch) seqs.push(...seqsOf(seq, Math.min(to, span.to)));

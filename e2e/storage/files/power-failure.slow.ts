@@ -182,7 +182,7 @@ class CrashSimulation {
       if (dice.chance(0.7)) disk.callsLeft = dice.integer(0, 40);
       return fetchFrom(copy)(from, to);
     };
-    for (let isRepaired = false; !isRepaired; ) {
+    for (let isRepaired = false; !isRepaired;) {
       disk.crash(true);
       const running = this.#openOnce();
       await repairAll(running.repairer, fetch).catch((error) => {

@@ -8,10 +8,7 @@ import { isMajority, possibleFollowers } from './quorums.ts';
 import { MASTER, type Node, type State } from './state.ts';
 
 export type Invariant =
-  | 'LeaderCompleteness'
-  | 'NoStaleCommit'
-  | 'LinearizableReads'
-  | 'ElectionPossible';
+  'LeaderCompleteness' | 'NoStaleCommit' | 'LinearizableReads' | 'ElectionPossible';
 
 /** A new master has every entry that was acknowledged in an older epoch. */
 export function checkLeaderCompleteness(state: State, master: Node): void {

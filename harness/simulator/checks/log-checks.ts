@@ -134,7 +134,7 @@ export class LogChecks implements Observer {
   /** The entries 1..`length` of this log, including those that were trimmed. */
   fullHistory(log: Log, length: number): { readonly id: string; readonly text: string }[] {
     const history = [];
-    for (let id = idAt(log, length); history.length < length; ) {
+    for (let id = idAt(log, length); history.length < length;) {
       const { text, before } = this.#written.get(id) as WrittenEntry;
       history.push({ id, text });
       id = before;

@@ -197,7 +197,7 @@ export class AppendClient {
     const { texts, keys, w, operation } = this;
     const world = this.#world;
     this.isOver = true;
-    for (let from = 0; from < texts.length; ) {
+    for (let from = 0; from < texts.length;) {
       const to = from + 1 + Math.floor(world.random() * (texts.length - 1));
       const part = [texts.slice(from, to), keys.slice(from, to)] as const;
       const conditions = this.plan.conditions.slice(from, to);

@@ -69,7 +69,7 @@ export class SimColdLog implements ColdLog {
 
   /** Takes over the entries that `log` has in memory. */
   seal(log: Log, keys: LogKeys): void {
-    for (let first = Math.max(log.start, this.length + 1); first <= log.length; ) {
+    for (let first = Math.max(log.start, this.length + 1); first <= log.length;) {
       const last = keys.runEnd(Math.min(log.length, first + this.#blockEntries - 1));
       // A frame carries everything that a log stores about its entries.
       const { messages } = roundTrip({ ...ANY_ORIGIN, log, keys, from: first, to: last });

@@ -39,7 +39,7 @@ export async function* partsOfInput(signal: AbortSignal): AsyncGenerator<Part> {
 export async function* bufferParts(stream: AsyncIterable<Uint8Array>): AsyncGenerator<Part> {
   const source = stream[Symbol.asyncIterator]();
   let next = source.next();
-  for (let isLast = false; !isLast; ) {
+  for (let isLast = false; !isLast;) {
     const chunks: Uint8Array[] = [];
     let bytes = 0;
     do {

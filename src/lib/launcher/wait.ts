@@ -6,7 +6,7 @@ export const DEADLINE_MS = 60_000;
 const POLL_SHARE = 0.2;
 const POLL_MS_MIN = 5;
 const POLL_MS_MAX = 250;
-/** A probe that hangs is abandoned and retried: Node 20's `fetch` can miss a connection reset. */
+/** A probe that hangs is abandoned and retried. */
 const PROBE_MS_MAX = 10_000;
 
 export interface Clock {

@@ -39,7 +39,7 @@ function* splitIntoParts(pieces: Iterable<Buffer>, partBytes: number): Generator
   let part = Buffer.alloc(partBytes);
   let used = 0;
   for (const piece of pieces) {
-    for (let at = 0; at < piece.length; ) {
+    for (let at = 0; at < piece.length;) {
       const copied = piece.copy(part, used, at);
       at += copied;
       used += copied;

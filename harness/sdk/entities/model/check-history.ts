@@ -28,7 +28,7 @@ class SequentialRun {
 
   constructor(log: readonly Change[], calls: readonly Call[]) {
     const callsByStart = new Map(calls.map((call) => [call.start, call]));
-    for (let point = 0; point < log.length; ) {
+    for (let point = 0; point < log.length;) {
       const call = callsByStart.get(log[point]?.call ?? -1) ?? assert.fail('an event has no call');
       const stored = log.slice(point, point + call.changes.length);
       check(isDeepStrictEqual(stored, call.changes), call, 'is not stored as one batch');

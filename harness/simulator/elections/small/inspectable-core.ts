@@ -17,7 +17,7 @@ const { outputFiles } = await build({
   write: false,
   format: 'esm',
   platform: 'node',
-  target: 'node20',
+  target: 'node26',
   logLevel: 'warning',
   plugins: [
     {

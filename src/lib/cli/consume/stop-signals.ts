@@ -1,9 +1,5 @@
 /** The signals that stop a worker: the first gracefully, and a later one at once. */
-import {
-  CTRL_C_DEBOUNCE_MS,
-  closeLostTerminalsOnExit,
-  openTerminals,
-} from '../../server/runtime/process/signals.ts';
+import { CTRL_C_DEBOUNCE_MS, openTerminals } from '../../server/runtime/process/signals.ts';
 
 interface Handlers {
   /** Called for the first signal, and for its copies. */
@@ -40,5 +36,4 @@ export function handleStopSignals({ stop, onInterruptible, interrupt }: Handlers
   process.on('SIGINT', onSignal);
   process.on('SIGTERM', onSignal);
   if (openTerminals().length > 0) process.on('SIGHUP', onSignal);
-  closeLostTerminalsOnExit();
 }

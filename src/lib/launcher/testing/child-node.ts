@@ -1,8 +1,7 @@
 /** A node of `startLog` as a child process. It does not keep the test's process alive. */
 import { existsSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { dirname, extname, join } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { fileURLToPath } from 'node:url';
 import { type LogLine, ServerProcess } from '../server-process.ts';
 import type { Environment } from '../topology.ts';
 import { DEADLINE_MS, withTimeout } from '../wait.ts';
@@ -30,7 +29,7 @@ export class TestProcess extends ServerProcess {
     const NODE_COMPILE_CACHE = main.endsWith('.ts') ? process.env.NODE_COMPILE_CACHE : undefined;
     const inherited = { LD_LIBRARY_PATH, DYLD_LIBRARY_PATH, NODE_COMPILE_CACHE };
     super({
-      command: [process.execPath, ...findLoader(main), main, temporaryDirectory ?? ''],
+      command: [process.execPath, main, temporaryDirectory ?? ''],
       // Node passes NODE_V8_COVERAGE on unless it is set.
       environment: { ...inherited, NODE_V8_COVERAGE: '', ...settings },
       // Bun would load the project's `.env` and `bunfig.toml` from the working directory.
@@ -81,11 +80,4 @@ function findMain(): string {
   if (!import.meta.url) throw new Error(BUNDLED);
   const thisFile = fileURLToPath(import.meta.url);
   return join(dirname(thisFile), `node-main${extname(thisFile)}`);
-}
-
-/** The options with which Node runs the TypeScript sources of a clone. The package needs none. */
-function findLoader(main: string): string[] {
-  const runsTypeScript = process.versions.bun || Reflect.get(process.features, 'typescript');
-  if (!main.endsWith('.ts') || runsTypeScript) return [];
-  return ['--import', pathToFileURL(createRequire(main).resolve('tsx')).href];
 }

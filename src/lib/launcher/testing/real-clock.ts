@@ -3,7 +3,6 @@
  * loaded. They replace `setTimeout`, `performance` and, in some runners, `AbortSignal.timeout`, but
  * none replaces the timeout of `Atomics.waitAsync`.
  */
-/// <reference lib="es2024.sharedmemory" />
 import { MessageChannel } from 'node:worker_threads';
 import type { Clock } from '../wait.ts';
 

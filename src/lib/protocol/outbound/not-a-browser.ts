@@ -2,7 +2,7 @@
 
 /**
  * Marks a request as a program's. A browser drops this header if a page sets it, and sends its own
- * only together with `Sec-Fetch-Site`. The `fetch` of Node 20 always adds it, but that of Node 26
- * only over HTTPS and to loopback.
+ * only together with `Sec-Fetch-Site`. Node's `fetch` adds it only over
+ * HTTPS and to loopback.
  */
 export const NOT_A_BROWSER = { 'sec-fetch-mode': 'cors' } as const;

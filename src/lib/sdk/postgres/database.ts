@@ -115,7 +115,7 @@ export function findSqlState(error: unknown): string | undefined {
 /** The error and those that it wraps, from the outermost. Prisma wraps the driver's error in `meta`. */
 export function listCauses(error: unknown): Record<string, unknown>[] {
   const causes = [];
-  for (let next = Object(error); next && causes.length < CAUSES_MAX; ) {
+  for (let next = Object(error); next && causes.length < CAUSES_MAX;) {
     causes.push(next);
     next = next.cause ?? next.meta?.driverAdapterError ?? next.meta;
   }

@@ -115,7 +115,7 @@ async function writeFrames(res: ServerResponse, core: Role, from: number, to: nu
   const { truncations } = log;
   const origin = { logId: core.logId as string, log, keys, part: WHOLE_LIST };
   await writeAll(res, encodeHead(core, from, to));
-  for (let seq = from; seq <= to && !isClosed(res); ) {
+  for (let seq = from; seq <= to && !isClosed(res);) {
     // Rejects if retention has overtaken this response, which is then aborted.
     const last = await loadFrame(core, seq, Math.min(to, endOfStart(log.epochs, seq)), truncations);
     const { epoch, writer } = findEpochStart(log.epochs, seq) as EpochStart;

@@ -45,7 +45,7 @@ export async function exportRange(
   log.requireReadable(from, to);
   writeHead(res, 200, ['Content-Type', 'application/x-ndjson', 'Cache-Control', 'no-store']);
   const origin = { logId, epoch, writer, log, keys, epochs: null, part: WHOLE_LIST };
-  for (let seq = from; seq <= to && req.method !== 'HEAD' && !res.destroyed; ) {
+  for (let seq = from; seq <= to && req.method !== 'HEAD' && !res.destroyed;) {
     const last = await loadFrame(core, seq, to, truncations);
     for (const chunk of encodeFrame({ ...origin, from: seq, to: last })) res.write(chunk);
     seq = last + 1;

@@ -73,7 +73,7 @@ export class LogCopier {
     const { disk } = this.#target;
     const copy = (input: number, output: number) => {
       writeAll(disk, output, head, 0);
-      for (let done = 0; ; ) {
+      for (let done = 0; ;) {
         const count = disk.readSync(input, this.#buffer, 0, CHUNK_BYTES, offset + done);
         if (count === 0) return;
         writeAll(disk, output, this.#buffer.subarray(0, count), head.length + done);

@@ -1,6 +1,6 @@
 /**
  * CRC-32, as in zlib and Ethernet. Calling zlib costs more than checksumming a short record, so
- * short inputs are handled here (slicing-by-4) and only long ones by zlib. On Node 20, Node 26
+ * short inputs are handled here (slicing-by-4) and only long ones by zlib. On Node
  * and Bun, `zlib.crc32` of a subarray takes 3 to 4 times as long for 24 bytes, and 1.5 to 3 times
  * as long for 64.
  */

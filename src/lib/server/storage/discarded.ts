@@ -60,7 +60,7 @@ export function saveDiscarded(
       }
       return seq;
     };
-    for (let seq = from; seq <= log.length; ) {
+    for (let seq = from; seq <= log.length;) {
       seq = unlessDamaged(
         () => addChunk(seq),
         (damage) => {

@@ -97,7 +97,7 @@ export function errorCode(error: unknown): string {
  * ENOSPC.
  */
 export function writeAll(disk: Disk, fd: number, bytes: Uint8Array, position: number): void {
-  for (let done = 0; done < bytes.length; ) {
+  for (let done = 0; done < bytes.length;) {
     const written = disk.writeSync(fd, bytes, done, bytes.length - done, position + done);
     if (written === 0) throw Object.assign(new Error('nothing was written'), { code: 'ENOSPC' });
     done += written;
@@ -119,7 +119,7 @@ export function closeQuietly(disk: Disk, fd: number): void {
 /** Reads `length` bytes at `position` into a buffer of their own, or throws. */
 export function readAll(disk: Disk, fd: number, position: number, length: number): Buffer {
   const bytes = Buffer.allocUnsafeSlow(length);
-  for (let done = 0; done < length; ) {
+  for (let done = 0; done < length;) {
     const count = disk.readSync(fd, bytes, done, length - done, position + done);
     if (count === 0) throw new Error('the file is too short');
     done += count;

@@ -120,7 +120,6 @@ function readAppendFast(
   const { w, expectedLength } = parseAppendFields(fields);
   const tagged = parseTagFields(fields, ends.length, route);
   rejectDuplicateFields(bytes, tagged.conditions);
-  // No object spreads, because they are slow on Node 20.
   const body = { w, expectedLength, keys, messages: found.pack(), isBatch: isList };
   return withTags(headers === undefined ? body : Object.assign(body, { headers }), tagged);
 }

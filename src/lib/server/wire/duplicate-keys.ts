@@ -85,7 +85,7 @@ export function findDuplicateWithin(
 /** The offset of the brace that closes the object at `open`, which must be valid JSON. */
 function findObjectEnd(bytes: Uint8Array, open: number): number {
   let at = open;
-  for (let depth = 1; depth > 0; ) {
+  for (let depth = 1; depth > 0;) {
     at += 1;
     if (bytes[at] === QUOTE) at = endOfString(bytes, at + 1);
     else if (bytes[at] === OPEN_OBJECT) depth += 1;

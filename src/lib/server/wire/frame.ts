@@ -251,7 +251,6 @@ function validateFrame(
     fields.tags === undefined
       ? timed
       : Object.assign(timed, { tags: parseFrameTags(fields.tags, from, count) });
-  // Assignments, because object spreads are slow on Node 20.
   const frame: { -readonly [Name in keyof Frame]: Frame[Name] } = {
     logId,
     epoch,

@@ -106,7 +106,7 @@ function scanList(bytes: Uint8Array, open: number): StringSpan | null {
   const ends: number[] = [];
   if (bytes[start] === CLOSE_LIST) return { start, end: start, ends, gap: 0 };
   let gap = 0;
-  for (let at = start, spaces = 0; ; ) {
+  for (let at = start, spaces = 0; ;) {
     const end = scanner.findEnd(at);
     if (end === NO_TEXT) return null;
     ends.push(end + 1 - start - spaces);

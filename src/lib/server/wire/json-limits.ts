@@ -37,7 +37,7 @@ export function endOfString(bytes: Uint8Array, start: number): number {
   // Most names and keys are so short that a loop beats the call overhead of `indexOf`.
   let at = start;
   while (at < start + 32 && bytes[at] !== QUOTE) at += 1;
-  for (let quote = bytes[at] === QUOTE ? at : bytes.indexOf(QUOTE, at); quote >= 0; ) {
+  for (let quote = bytes[at] === QUOTE ? at : bytes.indexOf(QUOTE, at); quote >= 0;) {
     let first = quote;
     while (first > start && bytes[first - 1] === BACKSLASH) first -= 1;
     if ((quote - first) % 2 === 0) return quote;

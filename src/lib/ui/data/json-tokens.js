@@ -25,7 +25,7 @@ export function isJsonContainer(text) {
 
 /** @param {string} json must be valid @returns {Generator<JsonToken>} */
 export function* jsonTokens(json) {
-  for (let at = 0; at < json.length; ) {
+  for (let at = 0; at < json.length;) {
     const token = json[at] === '"' ? readStringToken(json, at) : readUnquotedToken(json, at);
     at += token.text.length;
     yield token;

@@ -34,7 +34,7 @@ function throwNotSent(error) {
 export async function* scanPending(name, state, first = 1, last = Number.POSITIVE_INFINITY) {
   const query = { state, key: '', tags: [] };
   let pageSize = SCAN_LIMIT_FIRST;
-  for (let from = first; from <= last; ) {
+  for (let from = first; from <= last;) {
     const limit = Math.min(pageSize, last - from + 1);
     const page = await fetchPending(name, query, from, limit).catch(throwNotSent);
     yield page.map(({ seq, id }) => ({ seq, id, state }));

@@ -90,7 +90,7 @@ class Node {
 
   /** Advances the clock in steps that are shorter than any wait. */
   async advance(ms: number): Promise<void> {
-    for (const end = this.now + ms; this.now < end; ) {
+    for (const end = this.now + ms; this.now < end;) {
       this.now += 50;
       for (const wait of this.#waits.splice(0)) {
         if (wait.deadline <= this.now) wait.onEnd('timeout');

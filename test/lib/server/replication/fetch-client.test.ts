@@ -23,7 +23,7 @@ async function fetchAll(url: string, from = 1, idleMs = NEVER_MS) {
   return [await fetchLog(url, { token: null }, from, idleMs, onFrame), froms] as const;
 }
 
-/** Puts the idle timer on a virtual clock. The mock timers of Node 20 ignore `refresh()`. */
+/** Puts the idle timer on a virtual clock. */
 function mockIdleTimer(t: TestContext) {
   const { setTimeout: realSetTimeout } = globalThis;
   let idleMs = 0;

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   appendBodyBytesMax,
   BATCH_MESSAGES_MAX,
@@ -82,8 +82,8 @@ function frameOf(body: Uint8Array, messageBytesMax: number, name: string, epochs
 }
 
 describe('the largest append', () => {
-  it('fits the frame limit and the memory budgets, for any MAX_MESSAGE_BYTES', () => {
-    fc.assert(
+  it('fits the frame limit and the memory budgets, for any MAX_MESSAGE_BYTES', async () => {
+    await fc.assert(
       fc.property(configured, (messageBytesMax) => {
         assert(frameLineBytesMax(messageBytesMax) <= FRAME_LINE_BYTES_MAX);
         assert(appendBodyBytesMax(messageBytesMax) <= BODIES_BYTES_MAX);
@@ -104,9 +104,9 @@ describe('the largest append', () => {
     fc.integer({ min: 0, max: 300 }).map((length) => `"${'\\u0001'.repeat(length)}"`),
   );
 
-  it('encodes to a line that exceeds its body by at most the reserved overhead', () => {
+  it('encodes to a line that exceeds its body by at most the reserved overhead', async () => {
     const overhead = frameLineBytesMax(1) - appendBodyBytesMax(1);
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(text, { minLength: 1, maxLength: 40 }),
         fc.constantFrom(',', ', ', ' ,\n'),

@@ -12,7 +12,7 @@ export function captureContext(): AsyncContext {
   return ASYNC_HOOKS ? new ASYNC_HOOKS.AsyncResource('ReplicatedLogHandler') : NO_CONTEXT;
 }
 
-/** Runs `work` in a copy of `context`, because before Node 24 `enterWith` changes the context itself. */
+/** Runs `work` in a copy of `context`, which `enterWith` would change under `--no-async-context-frame`. */
 export function runInCopy<Value>(context: AsyncContext, work: () => Value): Value {
   return context.runInAsyncScope(captureContext).runInAsyncScope(work);
 }

@@ -43,7 +43,7 @@ export function encodeLines(log: Log, { from, to }: SeqRange, ids?: EventIds): U
     if (end !== undefined) size += Buffer.byteLength(end) - untaggedEnd.length;
   }
   const starts: LineStart[] = [];
-  for (let seq = from; seq <= to; ) {
+  for (let seq = from; seq <= to;) {
     const start = new LineStart(log, seq, to, ids?.(seq));
     starts.push(start);
     size += (start.last - seq + 1) * (start.bytes.length + untaggedEnd.length);

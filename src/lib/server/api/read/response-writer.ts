@@ -179,7 +179,7 @@ export class ResponseWriter {
     const { seq, length, position, lease } = message;
     const piece = new Reservation(res, memoryBudget.responses);
     await writeAll(res, this.#parts.splice(0, position));
-    for (let offset = 0; offset < length && !res.destroyed; ) {
+    for (let offset = 0; offset < length && !res.destroyed;) {
       await yieldToOthers();
       if (lease.find(seq) === undefined) {
         await lease.load([seq]);

@@ -226,7 +226,7 @@ export class Log {
     const inLast = last === undefined || count === 0 ? 0 : fill(last, messages, 0, time);
     if (inLast > 0) time = newestTimestamp(last as Chunk, (last as Chunk).count + inLast);
     const chunks: Chunk[] = [];
-    for (let index = inLast; index < count; ) {
+    for (let index = inLast; index < count;) {
       const bytes = (messages.ends[index] as number) - (messages.ends[index - 1] ?? 0);
       const before = chunks.at(-1) ?? this.#chunks.at(-1);
       const isAppendOnly =
@@ -297,7 +297,7 @@ export class Log {
   /** The seq after the messages from `from` on that fit in `bytes`. */
   #skip(from: number, bytes: number): number {
     let seq = from;
-    for (let excess = bytes; excess > 0 && seq <= this.#length; ) {
+    for (let excess = bytes; excess > 0 && seq <= this.#length;) {
       const chunk = this.chunkOf(seq);
       const last = chunk.firstSeq + chunk.count - 1;
       const size = this.#bytesTo(chunk, seq, last);
@@ -480,7 +480,7 @@ export class Log {
   /** The size of the tags of those messages at `from..to` that are in memory. */
   tagBytesInMemory(from: number, to: number): number {
     let bytes = 0;
-    for (let seq = Math.max(from, this.coldLength + 1); seq <= to; ) {
+    for (let seq = Math.max(from, this.coldLength + 1); seq <= to;) {
       const chunk = this.chunkOf(seq);
       const end = Math.min(to + 1, chunk.firstSeq + chunk.count);
       bytes += countTagBytes(chunk, seq - chunk.firstSeq, end - chunk.firstSeq);
@@ -544,7 +544,7 @@ export class Log {
   /** The JSON texts at `from..to`, separated by commas, as views; none if `from > to`. */
   slices(from: number, to: number): Uint8Array[] {
     const slices: Uint8Array[] = [];
-    for (let seq = from; seq <= to; ) {
+    for (let seq = from; seq <= to;) {
       const chunk = this.chunkOf(seq);
       const last = Math.min(to, chunk.firstSeq + chunk.count - 1);
       const end = chunk.ends[last - chunk.firstSeq] as number;

@@ -10,7 +10,7 @@ const INDEX_SPARE_SHARE = 1 / 5;
 /** Takes time in proportion to the number of chunks. */
 export function estimateUncountedBytes({ log, keys }: Pick<Replica, 'log' | 'keys'>): number {
   let total = Math.ceil(INDEX_SPARE_SHARE * (keys.bytes + log.tagBytes));
-  for (let seq = log.start; seq <= log.length; ) {
+  for (let seq = log.start; seq <= log.length;) {
     const { firstSeq, count, bytes, ends, times } = log.chunkOf(seq);
     seq = firstSeq + count;
     total += times.bytes;

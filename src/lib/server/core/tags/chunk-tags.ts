@@ -142,7 +142,7 @@ export class ChunkTags {
     for (let index = first; index < Math.min(end, this.#count); index += 1) {
       const last = this.#bytesBefore(index + 1);
       for (let start = this.#bytesBefore(index), at = start; start < last; start = at + 1) {
-        for (at = start; at < last && bytes[at] !== COMMA; ) at += 1;
+        for (at = start; at < last && bytes[at] !== COMMA;) at += 1;
         visit(halfSipHash(bytes, start, at, key), index);
       }
     }
@@ -190,7 +190,7 @@ export class ChunkTags {
     const links = this.#links;
     const heads = this.#heads;
     for (const hash of hashes) {
-      for (let next = heads[hash % heads.length] as number; next > 0; ) {
+      for (let next = heads[hash % heads.length] as number; next > 0;) {
         if (links[LINK * (next - 1)] === hash) return false;
         next = links[LINK * (next - 1) + 2] as number;
       }

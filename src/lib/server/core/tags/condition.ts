@@ -13,9 +13,7 @@ import { TagSearch } from './tag-search.ts';
 
 /** A bare seq, or a position that also identifies the log; null for the start of the log. */
 export type After =
-  | number
-  | { readonly position: LogPosition; readonly digests: NameDigests }
-  | null;
+  number | { readonly position: LogPosition; readonly digests: NameDigests } | null;
 
 export class Condition {
   /** Null if every message matches. */
@@ -99,7 +97,7 @@ export class Condition {
     if (reason !== null) return { kind: 'rejected', problem: 'conflict', reason };
     if (this.#damage !== null) throw this.#damage;
     // A search that was begun earlier does not cover the newest entries.
-    for (let isDone = false; !isDone; ) isDone = this.searchStep(log) && this.#isCurrent(log);
+    for (let isDone = false; !isDone;) isDone = this.searchStep(log) && this.#isCurrent(log);
     const seq = this.#match;
     if (seq <= this.#afterSeq || seq < log.start) return null;
     return { kind: 'rejected', problem: 'conflict', reason: 'match', seq };

@@ -2,7 +2,7 @@
  * Measures event loop delay. Quantiles cover the last one to two minutes, so that an alert reflects
  * current delay; sum and count are cumulative since startup.
  */
-import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks';
+import { type ELDHistogram, monitorEventLoopDelay } from 'node:perf_hooks';
 import type { Sample } from '../../wire/exposition.ts';
 
 /** The sampling interval. */
@@ -11,7 +11,7 @@ export const RESOLUTION_MS = 20;
 const WINDOW_MS = 60_000;
 const QUANTILES = [0.5, 0.9, 0.99];
 
-type Monitor = Pick<IntervalHistogram, 'count' | 'mean' | 'percentile' | 'reset' | 'enable'>;
+type Monitor = Pick<ELDHistogram, 'count' | 'mean' | 'percentile' | 'reset' | 'enable'>;
 
 export class LoopDelay {
   readonly #monitor: Monitor;

@@ -2,7 +2,7 @@
 /**
  * Exits immediately if the Node version is too old. Entry points call this before importing
  * anything else, because an old Node may fail to parse the other modules. This file must therefore
- * run on Node 12. It is JavaScript, so that `make` can call it before it has installed tsx.
+ * run on Node 12. It is JavaScript, so that `make` can call it on a Node that cannot load TypeScript.
  */
 import { readFileSync } from 'node:fs';
 
@@ -23,7 +23,7 @@ export function requireNode() {
 }
 
 /**
- * The minimum version from `engines` in package.json, such as `20.19`; null if the sources were
+ * The minimum version from `engines` in package.json, such as `26`; null if the sources were
  * copied without that file.
  * @returns {string | null}
  */
@@ -37,7 +37,7 @@ function neededVersion() {
 }
 
 /**
- * Whether a version such as `20.19.1` is `needed` or later.
+ * Whether a version such as `26.1.0` is `needed` or later.
  * @param {string} version @param {string} needed
  */
 export function isAtLeast(version, needed) {

@@ -1,5 +1,4 @@
 /** Handles stop and reload signals, with and without a terminal. */
-import { closeSync } from 'node:fs';
 import { isatty } from 'node:tty';
 
 /**
@@ -40,15 +39,6 @@ export function handleSignals({ stop, forceExit: endNow, reload: renew }: Signal
     renew?.();
     stopIfClosed();
     setTimeout(stopIfClosed, TERMINAL_CLOSE_MS);
-  });
-  closeLostTerminalsOnExit();
-}
-
-/** Node 20 crashes on exit if it still has a descriptor for a closed terminal. */
-export function closeLostTerminalsOnExit(): void {
-  const terminals = openTerminals();
-  process.on('exit', () => {
-    for (const fd of terminals) if (!isatty(fd)) closeSync(fd);
   });
 }
 

@@ -11,7 +11,7 @@ const EXTRA_THREADS_MAX = 124;
 
 /**
  * Sets `UV_THREADPOOL_SIZE` for this many hostnames, unless it is already set. Has no effect once
- * the pool has been used, as it has by the loader that Node 20 needs to run the sources.
+ * the pool has been used, as it has by a loader such as tsx.
  */
 export function sizeThreadpool(hostnames: number, environment: NodeJS.ProcessEnv): void {
   if (hostnames === 0 || environment.UV_THREADPOOL_SIZE !== undefined) return;

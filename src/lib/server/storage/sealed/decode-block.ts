@@ -102,7 +102,7 @@ export class DecodedBlock implements ColdBlock {
       }
       if (raw[at + 2] === T) {
         const tagsStart = at + ',"tags":"'.length;
-        for (at = tagsStart; raw[at] !== QUOTE; ) at += 1;
+        for (at = tagsStart; raw[at] !== QUOTE;) at += 1;
         tags ??= new ChunkTags();
         tags.addBytes(index, raw, tagsStart, at);
         at += 1;
@@ -143,7 +143,7 @@ export class DecodedBlock implements ColdBlock {
   forEachKey(visit: KeyVisitor): void {
     const { firstSeq, count } = this.chunk;
     const ends = this.#keyEnds;
-    for (let first = 0, start = 0; first < count; ) {
+    for (let first = 0, start = 0; first < count;) {
       const end = ends[first] as number;
       let last = first;
       while (end > start && last + 1 < count && this.#repeatsKey(last + 1, start, end)) last += 1;

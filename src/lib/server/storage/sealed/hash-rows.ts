@@ -28,7 +28,7 @@ export function packPlace(shard: number, block: number): number {
  */
 export function countUpTo(items: Uint32Array, stride: number, hash: number, place: number): number {
   let low = 0;
-  for (let high = items.length / stride; low < high; ) {
+  for (let high = items.length / stride; low < high;) {
     const middle = (low + high) >>> 1;
     const other = items[middle * stride] as number;
     const isAbove = other === hash ? (items[middle * stride + 1] as number) > place : other > hash;

@@ -151,7 +151,7 @@ export class LookupFile implements SortedRows {
   #read(offset: number, buffer: Uint8Array): Uint32Array {
     if (this.#fd === null) throw new Error('the file is closed');
     const length = Math.min(buffer.length, this.#rowBytes - offset);
-    for (let done = 0; done < length; ) {
+    for (let done = 0; done < length;) {
       const count = this.#directory.disk.readSync(
         this.#fd,
         buffer,
@@ -220,7 +220,7 @@ export class LookupFileWriter {
     const { pageRows } = this.#head;
     const fences = this.#fences;
     writeAll(this.#directory.disk, this.fd, asBytes(rows), this.#rows * HASH_ROW_BYTES);
-    for (let at = 0; at < rows.length; ) {
+    for (let at = 0; at < rows.length;) {
       const inPage = this.#rows % pageRows;
       const fence = FENCE * Math.floor(this.#rows / pageRows);
       const part = rows.subarray(at, at + (pageRows - inPage) * HASH_ROW);

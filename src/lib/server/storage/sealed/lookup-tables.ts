@@ -113,7 +113,7 @@ export class LookupTables {
       }
       this.#logIfSlow();
       const steps = this.#work();
-      for (let step = steps.next(); !step.done; ) step = this.#syncNow(steps, step.value);
+      for (let step = steps.next(); !step.done;) step = this.#syncNow(steps, step.value);
     } catch (error) {
       this.#closeFiles();
       throw error;
@@ -242,7 +242,7 @@ export class LookupTables {
   /** Adds the blocks with this fingerprint to `found`. Throws a transient `DamagedError`. */
   findKey(hash: number, shard: number, found: Place[]): void {
     for (const table of this.#tables) {
-      for (let next = 0; table.hasKeys && next <= BLOCK_MAX; ) {
+      for (let next = 0; table.hasKeys && next <= BLOCK_MAX;) {
         const { to, blocks } = this.findWindow(table, hash, shard, next);
         for (const block of blocks) {
           const place = next <= block && block <= to ? table.locate(block) : null;
@@ -324,7 +324,7 @@ export class LookupTables {
     const steps = this.#work();
     // The change that has woken it may not be complete yet.
     await setImmediate();
-    for (let step: IteratorResult<Pause, void> = { value: undefined }, count = 0; !step.done; ) {
+    for (let step: IteratorResult<Pause, void> = { value: undefined }, count = 0; !step.done;) {
       try {
         count += 1;
         if (step.value !== undefined) await promisify(this.#directory.disk.fdatasync)(step.value);

@@ -53,7 +53,7 @@ export class Repairer {
   async *#verifySegment(segment: SealedSegment, from = 1): AsyncGenerator<Progress> {
     const { log } = this;
     const isRetained = (block: number) => log.isRetained(segment, block);
-    for (let first = segment.findBlock(Math.max(from, log.start)); isRetained(first); ) {
+    for (let first = segment.findBlock(Math.max(from, log.start)); isRetained(first);) {
       const offset = segment.at(first, COLUMN.offset);
       let last = first;
       while (last + 1 < segment.blocks && segment.at(last, COLUMN.end) - offset < VERIFY_BYTES)

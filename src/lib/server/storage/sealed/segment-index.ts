@@ -169,7 +169,7 @@ export function* buildLookupParts(
 
 function collectTagHashes(source: EntrySource, from: number, to: number, hashKey: HashKey) {
   const hashes = new Set<number>();
-  for (let seq = from; seq <= to; ) {
+  for (let seq = from; seq <= to;) {
     const { tags, firstSeq, count } = source.chunkOf(seq);
     const end = Math.min(count, to + 1 - firstSeq);
     // As a signed integer, the hash needs no allocation in V8.

@@ -29,7 +29,7 @@ export function* readLines(
   let chunk = buffer;
   /** The length of the partial line at the start of `chunk`. */
   let carried = 0;
-  for (let position = 0; ; ) {
+  for (let position = 0; ;) {
     const count = disk.readSync(fd, chunk, carried, chunk.length - carried, position);
     position += count;
     const bytes = chunk.subarray(0, carried + count);

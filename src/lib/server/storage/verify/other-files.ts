@@ -68,7 +68,7 @@ function findBadBlock(
     const offset = segment.at(block, COLUMN.offset);
     const end = segment.at(block, COLUMN.end);
     let crc = 0;
-    for (let at = offset; at < end; ) {
+    for (let at = offset; at < end;) {
       const count = disk.readSync(fd, buffer, 0, Math.min(buffer.length, end - at), at);
       if (count === 0) return offset;
       crc = crc32(buffer.subarray(0, count), crc);

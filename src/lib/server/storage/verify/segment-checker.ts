@@ -55,7 +55,7 @@ export class SegmentChecker {
   run(): Replayed {
     const all = this.#directory.segments();
     // With the later segments dropped, the log may need earlier ones again.
-    for (let count = all.length; ; ) {
+    for (let count = all.length; ;) {
       const names = all.slice(0, count);
       const last = names.at(-1);
       const header = last && this.readHeader(last);

@@ -43,7 +43,7 @@ describe('a pull', () => {
 
   it('warns at the limit of pending messages, and does not report a stop', () => {
     const harness = consuming(OPEN_MAX, { maxInFlight: 10_000 });
-    for (let ids = harness.take({ max: 10_000 }); ids.length > 0; )
+    for (let ids = harness.take({ max: 10_000 }); ids.length > 0;)
       ids = harness.take({ max: 10_000, snooze: ids.map((id) => ({ id, retryMs: 60_000 })) });
     harness.begin({ max: 0 }).confirm();
     harness.replicate().ended({ ...NOTHING, warning: explainStop(0, OPEN_MAX, 0) });

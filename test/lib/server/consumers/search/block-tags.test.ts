@@ -21,7 +21,7 @@ function prepareSearch(bytesMax?: number) {
     cold.clearCache();
     cold.work.prefetches = 0;
     const seqs: number[] = [];
-    for (let next = from; next <= to; ) {
+    for (let next = from; next <= to;) {
       const [found, searchedTo] = harness.run((log) => log.search(FILTER, next, to, limit, cache));
       seqs.push(...found);
       next = searchedTo + 1;

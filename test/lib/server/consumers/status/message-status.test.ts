@@ -107,7 +107,7 @@ describe('a request for the status of a message', () => {
     const harness = consuming(0);
     harness.append('uncommitted', 1);
     request(harness, 1);
-    for (const end = harness.now + MAJORITY_WAIT_MS; harness.now < end; )
+    for (const end = harness.now + MAJORITY_WAIT_MS; harness.now < end;)
       harness.tick(harness.now + 1000).reply('a', 0);
     harness.ended('not-replicated');
   });

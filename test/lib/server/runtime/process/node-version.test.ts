@@ -4,6 +4,8 @@ import { isAtLeast } from '../../../../../src/lib/server/runtime/process/node-ve
 
 describe('Node version check', () => {
   const cases: [version: string, needed: string, isEnough: boolean][] = [
+    ['26.0.0', '26', true],
+    ['24.16.0', '26', false],
     ['20.19.0', '20.19', true],
     ['20.20.2', '20.19', true],
     ['20.9.0', '20.19', false],
