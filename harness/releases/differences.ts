@@ -67,7 +67,10 @@ const UNLISTED_STATUS = /data\/type must be equal to constant, data\/status must
 
 export const DIFFERENCES: readonly Difference[] = [
   {
-    failures: failuresOf('entry points', { '{"node":">=20.19"}': 'missing' }),
+    failures: failuresOf('entry points', {
+      'the package, {"node":">=20.19"}': 'missing',
+      'make test TEST_THIS_NODE=': 'not in the help text',
+    }),
     why: 'The sources run without a loader, and the workarounds for older versions are gone.',
     changelog: 'needs Node 26',
   },
