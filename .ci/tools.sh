@@ -67,6 +67,27 @@ install_python_apps() {
     echo 'Django, pytest and other Python libraries could not be installed, so their tests are skipped.'
 }
 
+# Node 26 crashes under Debian 12's Wine 8. Wine 10 needs the libraries of Debian 13, so it sees those as its /usr.
+wine_home=${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/replicated-log/wine-10
+PATH=$wine_home/bin:$PATH
+install_wine() {
+  local root=$wine_home/root program
+  if wine --version 2>/dev/null | grep -E '^wine-[1-9][0-9]'; then return; fi
+  rm -rf "$wine_home"
+  if ! { unshare --mount true && install_debian debootstrap:debootstrap && mkdir -p "$wine_home/bin" &&
+    limit 600 debootstrap --variant=minbase --include=wine,wine64 trixie "$root" >/dev/null; }; then
+    echo 'Wine 10 could not be installed, so the test on Windows is skipped. Installing needs root.'
+    return
+  fi
+  for program in wine wineserver; do
+    cat >"$wine_home/bin/$program" <<END
+#!/bin/sh
+exec unshare --mount sh -c 'mount --bind "\$0" /usr && exec "\$@"' "$root/usr" /usr/lib/wine/${program}64 "\$@"
+END
+    chmod +x "$wine_home/bin/$program"
+  done
+}
+
 install_runtimes() {
   on_platform pinned node --version && on_platform node-26.0 node --version && make --silent print-bun
 }

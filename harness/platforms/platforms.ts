@@ -43,8 +43,10 @@ export function parsePlatform(name: string): PlatformName {
 
 /** Why this machine cannot provide the platform; false if it can. */
 export function explainMissing(name: PlatformName): string | false {
-  const lacksWine = name === 'windows' && spawnSync('wine', ['--version']).status !== 0;
-  return lacksWine && 'wine is not installed';
+  if (name !== 'windows') return false;
+  const { stdout } = spawnSync('wine', ['--version'], { encoding: 'utf8' });
+  // Under Wine 8, V8 cannot reserve its memory.
+  return !/^wine-\d\d/.test(stdout ?? '') && 'Wine 10 or later is not installed';
 }
 
 /** The variables with which a Node process and its children behave as on macOS. */

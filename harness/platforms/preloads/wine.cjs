@@ -1,4 +1,4 @@
-/** Removes the differences between Wine 8 and Windows that the suite meets. */
+/** Removes the differences between Wine and Windows that the suite meets. */
 const childProcess = require('node:child_process');
 const fs = require('node:fs');
 
