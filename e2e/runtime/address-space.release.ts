@@ -12,5 +12,5 @@ it('the command appends with 4 GB of address space', { skip }, async (t) => {
   const { command, env } = programOf('cli');
   const limited = ['sh', '-c', 'ulimit -v 4000000 && exec "$@"', 'sh', ...command];
   const run = new CommandRun(t, [...limited, 'append', '--nodes', master.url, 'Hello'], env);
-  assert.match(await run.succeeded(), /^1\b/);
+  assert.match(await run.succeeded(), /^seq 1 on /);
 });
