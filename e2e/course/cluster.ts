@@ -105,8 +105,8 @@ export class Cluster {
     await Promise.all(ids.map((id) => this.#processes.get(id)?.kill()));
   }
 
-  /** Sends a request such as `GET /health`. `body` is the JSON text. */
-  async request(id: string, route: string, body: string | null = null, headers = {}) {
+  /** Sends a request such as `GET /health`. `body` is the JSON text, or its bytes. */
+  async request(id: string, route: string, body: string | Buffer | null = null, headers = {}) {
     const [method = '', path = ''] = route.split(' ');
     const init = { method, body, headers: { 'content-type': 'application/json', ...headers } };
     const response = await fetch(this.url(id) + path, init);

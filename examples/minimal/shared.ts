@@ -36,8 +36,13 @@ export function logEvent(event: string, fields: object): void {
 
 /** Reads a JSON object that has no other fields than these. Throws 400, 413 or 415. */
 export async function readJson(request: IncomingMessage, fields: string[]) {
-  if (!request.headers['content-type']?.startsWith('application/json'))
-    throw new HttpError(415, 'unsupported-media-type', "send 'content-type: application/json'");
+  const type = request.headers['content-type']?.toLowerCase() ?? '';
+  if (!type.startsWith('application/json') || /charset=(?!"?utf-?8\b)/.test(type))
+    throw new HttpError(
+      415,
+      'unsupported-media-type',
+      'use content-type application/json, in UTF-8',
+    );
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of request) {
@@ -48,13 +53,16 @@ export async function readJson(request: IncomingMessage, fields: string[]) {
     throw new HttpError(413, 'content-too-large', `the body exceeds ${BODY_BYTES_MAX} bytes`);
   let body: Record<string, unknown>;
   try {
-    body = JSON.parse(Buffer.concat(chunks).toString());
-  } catch {
-    throw new HttpError(400, 'bad-json', 'the body is not valid JSON');
+    body = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(Buffer.concat(chunks)));
+  } catch (error) {
+    throw new HttpError(400, 'bad-json', `the body is not valid JSON in UTF-8: ${error}`);
   }
   const isObject = typeof body === 'object' && body !== null && !Array.isArray(body);
-  if (isObject && Object.keys(body).every((name) => fields.includes(name))) return body;
-  throw new HttpError(400, 'bad-request', `send an object with only ${fields.join(', ')}`);
+  if (!isObject || Object.keys(body).some((name) => !fields.includes(name)))
+    throw new HttpError(400, 'bad-request', `send an object with only ${fields.join(', ')}`);
+  if (Object.values(body).some((value) => typeof value === 'string' && !value.isWellFormed()))
+    throw new HttpError(400, 'bad-request', 'a string has a lone surrogate, which is not Unicode');
+  return body;
 }
 
 /** Starts the server. Each key of `routes` is a method and a path, such as `GET /health`. */
