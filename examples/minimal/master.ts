@@ -6,7 +6,15 @@ import { EventEmitter, once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Reply } from './shared.ts';
-import { exitWith, HttpError, logEvent, readJson, readSetting, serve } from './shared.ts';
+import {
+  exitWith,
+  formatError,
+  HttpError,
+  logEvent,
+  readJson,
+  readSetting,
+  serve,
+} from './shared.ts';
 
 const HEARTBEAT_INTERVAL_MS = readSetting('HEARTBEAT_INTERVAL_MS', 1000);
 const HEARTBEAT_TIMEOUT_MS = readSetting('HEARTBEAT_TIMEOUT_MS', 1000);
@@ -18,6 +26,7 @@ const BACKOFF_MAX_MS = readSetting('BACKOFF_MAX_MS', 5000);
 const MESSAGE_BYTES_MAX = 1024 * 1024;
 /** Only this many messages past a secondary's length are sent, as each needs a connection. */
 const WINDOW = 16;
+const LOGGED_REASONS_MAX = 10;
 
 interface Secondary {
   readonly id: string;
@@ -28,6 +37,8 @@ interface Secondary {
   misses: number;
   /** The seqs for which `deliver` is running. */
   readonly sending: Set<number>;
+  /** Aborted and replaced when a heartbeat succeeds after a miss. That ends every backoff. */
+  wakeUp: AbortController;
 }
 
 /** The message with seq n is at index n - 1. */
@@ -43,8 +54,8 @@ function parseSecondary(entry: string): Secondary {
   if (url === undefined || !URL.canParse(url))
     exitWith(`each entry of SECONDARIES must be [name=]http://host:port; got '${entry}'`);
   // A secondary is Unhealthy until its first response.
-  const misses = UNHEALTHY_AFTER_MISSES;
-  return { id: name ?? new URL(url).host, url, length: 0, misses, sending: new Set() };
+  const state = { length: 0, misses: UNHEALTHY_AFTER_MISSES, sending: new Set<number>() };
+  return { id: name ?? new URL(url).host, url, ...state, wakeUp: new AbortController() };
 }
 
 async function append(request: IncomingMessage): Promise<Reply> {
@@ -81,29 +92,33 @@ function listAcked(seq: number): string[] {
 
 /** Starts the delivery of the messages that the secondary lacks, and does not wait for it. */
 function sendMissing(secondary: Secondary): void {
+  if (!isAvailable(secondary)) return;
   const last = Math.min(log.length, secondary.length + WINDOW);
   for (let seq = secondary.length + 1; seq <= last; seq += 1) {
     if (!secondary.sending.has(seq)) void deliver(secondary, seq);
   }
 }
 
-/** Sends one message again and again, until it is in the secondary's log. */
+/** Sends one message again and again, until the secondary has stored it or is Unhealthy. */
 async function deliver(secondary: Secondary, seq: number): Promise<void> {
   secondary.sending.add(seq);
   const body = JSON.stringify({ seq, message: log[seq - 1] });
   const post = { method: 'POST', headers: { 'content-type': 'application/json' }, body };
-  for (let failures = 1; secondary.length < seq; failures += 1) {
+  for (let failures = 1; secondary.length < seq && isAvailable(secondary); failures += 1) {
+    // Read before the attempt, so that a wake-up during the attempt is not lost.
+    const { signal } = secondary.wakeUp;
     const retryInMs = Math.round(
       Math.random() * Math.min(BACKOFF_MAX_MS, BACKOFF_BASE_MS * 2 ** (failures - 1)),
     );
     try {
       await call(secondary, '/replicate', REPLICATION_TIMEOUT_MS, post);
     } catch (error) {
-      const reason = String((error as Error).cause ?? error);
+      const reason = formatError(error);
       logEvent('replication-failed', { secondary: secondary.id, seq, reason, failures, retryInMs });
     }
     // A message that is only held back is also sent again, because a restart would lose it.
-    if (secondary.length < seq) await sleep(retryInMs);
+    if (secondary.length < seq) await sleep(retryInMs, null, { signal }).catch(() => {});
+    if (signal.aborted) failures = 0;
   }
   secondary.sending.delete(seq);
 }
@@ -112,8 +127,10 @@ async function deliver(secondary: Secondary, seq: number): Promise<void> {
 async function call(secondary: Secondary, path: string, timeoutMs: number, init?: RequestInit) {
   const signal = AbortSignal.timeout(timeoutMs);
   const response = await fetch(secondary.url + path, { ...init, signal });
-  const { length, detail } = (await response.json()) as { length?: number; detail?: string };
-  if (typeof length !== 'number') throw new Error(`HTTP ${response.status}: ${detail}`);
+  const text = await response.text();
+  if (!response.ok) throw new Error(`HTTP ${response.status}: ${text.slice(0, 200).trim()}`);
+  const { length } = { ...JSON.parse(text) }; // The copy omits the length of a string or an array.
+  if (typeof length !== 'number') throw new Error('the response has no length');
   // The length falls after a restart, or if two responses swap. Sending again is safe in both cases.
   secondary.length = length;
   acks.emit('ack');
@@ -121,18 +138,35 @@ async function call(secondary: Secondary, path: string, timeoutMs: number, init?
 }
 
 async function sendHeartbeats(secondary: Secondary): Promise<never> {
+  const { id, url } = secondary;
+  /** Each reason is logged once per outage, so that a long outage does not flood the log. */
+  const reasons = new Set<string>();
   while (true) {
     const from = getStatus(secondary);
     try {
       await call(secondary, '/health', HEARTBEAT_TIMEOUT_MS);
-      secondary.misses = 0;
-    } catch {
+      if (secondary.misses > 0) resumeRetries(secondary);
+      reasons.clear();
+    } catch (error) {
       secondary.misses += 1;
+      const reason = formatError(error);
+      if (!reasons.has(reason) && reasons.size < LOGGED_REASONS_MAX) {
+        reasons.add(reason);
+        logEvent('heartbeat-missed', { secondary: id, url, reason });
+      }
     }
     const to = getStatus(secondary);
-    if (to !== from) logEvent('secondary-status', { secondary: secondary.id, from, to });
+    if (to !== from) logEvent('secondary-status', { secondary: id, from, to });
     await sleep(HEARTBEAT_INTERVAL_MS);
   }
+}
+
+/** Marks the secondary Healthy, wakes the deliveries in a backoff, and restarts those that ended. */
+function resumeRetries(secondary: Secondary): void {
+  secondary.misses = 0;
+  secondary.wakeUp.abort();
+  secondary.wakeUp = new AbortController();
+  sendMissing(secondary);
 }
 
 function getStatus({ misses }: Secondary): 'Healthy' | 'Suspected' | 'Unhealthy' {
@@ -140,9 +174,11 @@ function getStatus({ misses }: Secondary): 'Healthy' | 'Suspected' | 'Unhealthy'
   return misses >= SUSPECTED_AFTER_MISSES ? 'Suspected' : 'Healthy';
 }
 
+const isAvailable = (secondary: Secondary) => getStatus(secondary) !== 'Unhealthy';
+
 /** A quorum is a majority of the nodes. The master counts itself. */
 function countQuorum() {
-  const available = 1 + secondaries.filter((node) => getStatus(node) !== 'Unhealthy').length;
+  const available = 1 + secondaries.filter(isAvailable).length;
   return { required: Math.floor(nodeIds.length / 2) + 1, available };
 }
 

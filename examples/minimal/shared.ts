@@ -34,6 +34,12 @@ export function logEvent(event: string, fields: object): void {
   console.log(JSON.stringify({ time: new Date(), event, ...fields }));
 }
 
+/** The root cause. `fetch` wraps it, and for a host with several addresses it is a list of errors. */
+export function formatError(error: unknown): string {
+  if (error instanceof AggregateError) return error.errors.map(formatError).join('; ');
+  return error instanceof Error && error.cause ? formatError(error.cause) : String(error);
+}
+
 /** Reads a JSON object that has no other fields than these. Throws 400, 413 or 415. */
 export async function readJson(request: IncomingMessage, fields: string[]) {
   const type = request.headers['content-type']?.toLowerCase() ?? '';
