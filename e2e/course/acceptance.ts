@@ -3,24 +3,31 @@
  * waits; (Msg4, w=1) ok; start S2; S2 shows all four, in order.
  *
  *   WHERE=docker|local  where the cluster runs; default: Docker if an engine is available
+ *   MINIMAL=1           checks `examples/minimal/` instead of the product
  *   RUNTIME="bun"       the runtime for local nodes; default: node with tsx
  */
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { compose } from '../../harness/chaos/clusters/engine.ts';
 import { dockerIfAvailable } from '../../harness/failover/check.ts';
 import { TestCluster } from '../../harness/support/nodes/checked-cluster.ts';
 import { PROCESSES } from '../../harness/support/nodes/node-process.ts';
-import { choiceIn } from '../../harness/support/settings.ts';
+import { freePorts } from '../../harness/support/nodes/port.ts';
+import { choiceIn, isOn } from '../../harness/support/settings.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { ReplicatedLogClient } from '../../src/client.ts';
+import { Cluster as CourseCluster, MINIMAL } from './cluster.ts';
+import { connectToMinimal, connectToProduct, type NodeClient } from './node-clients.ts';
 
 type Name = 'master' | 's1' | 's2';
+
+const NAMES: Name[] = ['master', 's1', 's2'];
+const LOCAL = `local processes, run by ${process.env.RUNTIME ?? `node ${process.version}`}`;
+const isMinimal = isOn('MINIMAL');
 
 interface Cluster {
   readonly kind: string;
@@ -33,11 +40,20 @@ interface Cluster {
 async function localCluster(): Promise<Cluster> {
   const environment = { CLUSTER_TOKEN: 'acceptance-token' };
   const cluster = new TestCluster(null, { runtime: PROCESSES, environment });
-  await cluster.addAll(['master', 's1', 's2']);
+  await cluster.addAll(NAMES);
   return {
-    kind: `local processes, run by ${process.env.RUNTIME ?? `node ${process.version}`}`,
+    kind: LOCAL,
     start: async (name) => (await cluster.start(name)).url,
     cleanUp: () => cluster.close(),
+  };
+}
+
+async function localMinimalCluster(): Promise<Cluster> {
+  const cluster = new CourseCluster(MINIMAL, NAMES, await freePorts(NAMES.length), {});
+  return {
+    kind: LOCAL,
+    start: (name) => cluster.start(name).then(() => cluster.url(name)),
+    cleanUp: () => cluster.kill(...NAMES),
   };
 }
 
@@ -46,11 +62,16 @@ function dockerCluster(): Cluster {
   const project = `replicated-log-acceptance-${process.pid}`;
   const CLUSTER_TOKEN = randomBytes(16).toString('hex');
   const env = { ...process.env, CLUSTER_TOKEN, MASTER_PORT: '0', S1_PORT: '0', S2_PORT: '0' };
-  // Without a name, the master's image belongs to this project. The tag `replicated-log` is the user's.
   const directory = mkdtempSync(join(tmpdir(), 'acceptance-'));
   const file = join(directory, 'docker-compose.yml');
-  writeFileSync(file, readFileSync('docker-compose.yml', 'utf8').replace(/^ *image: .*\n/gm, ''));
-  const options = ['-p', project, '-f', file, '--project-directory', '.'];
+  if (isMinimal) {
+    // The example must work in a copy of its folder alone.
+    cpSync('examples/minimal', directory, { recursive: true });
+  } else {
+    // Without a name, the master's image belongs to this project. The tag `replicated-log` is the user's.
+    writeFileSync(file, readFileSync('docker-compose.yml', 'utf8').replace(/^ *image: .*\n/gm, ''));
+  }
+  const options = ['-p', project, '-f', file, '--project-directory', isMinimal ? directory : '.'];
   const run = (...args: string[]) =>
     execFileSync(...compose(...options, ...args), { env, encoding: 'utf8', stdio: 'pipe' });
   return {
@@ -79,9 +100,9 @@ const CHECK_MS_MAX = 600_000;
 const deadline = new AbortController();
 
 /** Starts a node and, once it is serving, resolves with a client for that node only. */
-async function start(cluster: Cluster, name: Name): Promise<ReplicatedLogClient> {
-  const nodes = [await cluster.start(name)];
-  const client = new ReplicatedLogClient({ nodes, signal: deadline.signal });
+async function start(cluster: Cluster, name: Name): Promise<NodeClient> {
+  const connect = isMinimal ? connectToMinimal : connectToProduct;
+  const client = connect(await cluster.start(name), deadline.signal);
   await waitFor(`${name} to serve`, () => client.health().catch(() => null));
   return client;
 }
@@ -94,48 +115,40 @@ async function selfCheck(cluster: Cluster): Promise<void> {
   );
   step('M + S1 started');
 
-  const first = await master.append('Msg1', { w: 1 });
-  assert.equal(first.status, 'acknowledged');
+  await master.append('Msg1', 1);
   step('(Msg1, w=1) ok');
 
-  const second = await master.append('Msg2', { w: 2 });
-  assert.equal(second.status, 'acknowledged');
-  assert.deepEqual(second.acked, ['master', 's1']);
+  assert.deepEqual(await master.append('Msg2', 2), ['master', 's1']);
   step('(Msg2, w=2) ok');
 
   let isThirdSettled = false;
-  const third = master.append('Msg3', { w: 3 }).finally(() => {
+  const third = master.append('Msg3', 3).finally(() => {
     isThirdSettled = true;
   });
   third.catch(() => {}); // A failure is reported where it is awaited.
-  await waitFor('(Msg3, w=3) to wait', async () => {
-    const health = await master.health();
-    return health.role === 'master' && health.waiting === 1;
-  });
+  await waitFor('(Msg3, w=3) to wait', async () => (await master.health()).waiting === 1);
   step('(Msg3, w=3) waits');
 
-  const fourth = await master.append('Msg4', { w: 1 });
-  assert.equal(fourth.status, 'acknowledged');
+  await master.append('Msg4', 1);
   assert.equal(isThirdSettled, false, 'Msg3 returned although S2 is down');
   step('(Msg4, w=1) ok, and Msg3 still waits');
 
   const s2 = await start(cluster, 's2');
-  assert.equal((await third).status, 'acknowledged');
+  assert.deepEqual(await third, NAMES);
   step('S2 started, and (Msg3, w=3) ok');
 
   const all = ['Msg1', 'Msg2', 'Msg3', 'Msg4'];
-  // The assignment asks what each node has itself.
-  const local = { readConcern: 'local' } as const;
-  assert.deepEqual((await s2.read({ ...local, minSeq: all.length, waitMs: 20_000 })).messages, all);
+  assert.deepEqual(await s2.list(all.length), all);
   step(`S2 shows [${all.join(', ')}]`);
-  assert.deepEqual((await s1.read(local)).messages, all);
-  assert.deepEqual((await master.read(local)).messages, all);
+  assert.deepEqual(await s1.list(all.length), all);
+  assert.deepEqual(await master.list(all.length), all);
   step('so do S1 and M');
 }
 
 const where = choiceIn('WHERE', ['docker', 'local'], dockerIfAvailable());
-const cluster = where === 'docker' ? dockerCluster() : await localCluster();
-console.log(`The self-check, on ${cluster.kind}`);
+const createLocalCluster = isMinimal ? localMinimalCluster : localCluster;
+const cluster = where === 'docker' ? dockerCluster() : await createLocalCluster();
+console.log(`The self-check${isMinimal ? ` of ${MINIMAL.name}` : ''}, on ${cluster.kind}`);
 const timer = setTimeout(() => {
   deadline.abort(new Error(`timed out after ${CHECK_MS_MAX} ms`));
 }, CHECK_MS_MAX);

@@ -187,7 +187,8 @@ function reportHealth(): Reply {
   const statuses = secondaries.map((node) => ({ id: node.id, status: getStatus(node) }));
   let status = statuses.every((node) => node.status === 'Healthy') ? 'ok' : 'degraded';
   if (quorum.available < quorum.required) status = 'read-only';
-  return [200, { status, length: log.length, quorum, secondaries: statuses }];
+  const waiting = acks.listenerCount('ack');
+  return [200, { status, length: log.length, waiting, quorum, secondaries: statuses }];
 }
 
 serve(readSetting('PORT', 8080, 0, 65535), {

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync } from 'node:fs';
 import { describe, it } from 'node:test';
+import { parse } from 'yaml';
 import { anchorsOf, ROOT, rowsUnder, textOf } from '../../harness/manual/pages.ts';
 
 const PAGE = 'docs/internals/reading-path.md';
@@ -82,6 +83,33 @@ describe('examples/minimal', () => {
   it('imports only Node and its own files', () => {
     for (const [, source = ''] of code.matchAll(/ from '(.+)';$/gm))
       assert.match(source, /^(?:node:|\.\/)/);
+  });
+
+  it('declares ES modules itself, so that a copy runs inside a CommonJS package', () => {
+    assert.equal(JSON.parse(textOf('examples/minimal/package.json')).type, 'module');
+  });
+
+  it("builds on the same Node image as the product's Dockerfile", () => {
+    const readBase = (file: string) => /^FROM (\S+)/m.exec(textOf(file))?.[1];
+    assert.equal(readBase('examples/minimal/Dockerfile'), readBase('Dockerfile'));
+  });
+
+  const readServices = () =>
+    parse(textOf('examples/minimal/docker-compose.yml'), { merge: true }).services;
+
+  for (const name of ['master', 's1', 's2']) {
+    it(`has a service ${name} that starts alone, gets SIGTERM, and is published only on loopback`, () => {
+      const { build, command, depends_on, init, ports, environment } = readServices()[name];
+      assert.deepEqual([build, depends_on, init], ['.', undefined, true]);
+      assert(files.includes(command[1]));
+      assert.match(ports.join(), new RegExp(`^127\\.0\\.0\\.1:[^,]+:${environment.PORT}$`));
+    });
+  }
+
+  it("passes each of the master's settings to its container", () => {
+    const settings = textOf('examples/minimal/master.ts').match(/(?<=readSetting\(')\w+/g) ?? [];
+    const names = Object.keys(readServices().master.environment);
+    assert.deepEqual(new Set(names), new Set([...settings, 'SECONDARIES']));
   });
 });
 
