@@ -17,7 +17,7 @@ const WAIT_MS_MAX = 60_000;
 export interface CurrentOptions extends CallOptions {
   /** Only the entries that match this filter. */
   readonly tags: TagFilter;
-  /** The first seq; default 1. */
+  /** The first seq; by default the start of the log. */
   readonly from?: number | undefined;
   /** Instead of `from`: the last N matches. */
   readonly last?: number | undefined;
@@ -38,7 +38,7 @@ export async function* readCurrent(
   transport: Transport,
   nodes: NodePool,
   scope: CancelScope,
-  { tags, last, limit, from = last === undefined ? 1 : undefined }: CurrentOptions,
+  { tags, from, last, limit }: CurrentOptions,
 ): AsyncGenerator<CurrentBatch, void> {
   if (limit === 0) throw new RangeError('limit must be at least 1');
   const { urls, masterReads } = nodes;

@@ -7,7 +7,6 @@ import { type EncodedEvent, toDecision } from '../codec.ts';
 import { type CommandIds, noteSentIds } from './command-ids.ts';
 import type { Cycle } from './cycle.ts';
 import type { Draft } from './draft.ts';
-import type { Entity } from './entity.ts';
 
 /** A node has stored nothing, and may accept a part of the batch. */
 const CONTENT_STATUSES = [400, 413, 507];
@@ -32,7 +31,7 @@ export async function commit(cycle: Cycle, draft: Draft, ids: CommandIds): Promi
     if (writes.some(({ command }) => command.isSettled)) return;
     for (const { command } of writes) noteSentIds(command);
     const receipt = await parts.log.append(messages ?? message, options);
-    cacheStates(entities, draft, after, receipt);
+    cacheStates(cycle, draft, after, receipt);
     draft.report(receipt.seq);
   } catch (error) {
     for (const entity of entities) entity.needsRead = true;
@@ -53,7 +52,7 @@ export async function commit(cycle: Cycle, draft: Draft, ids: CommandIds): Promi
 }
 
 function cacheStates(
-  entities: readonly Entity[],
+  { entities, parts }: Cycle,
   draft: Draft,
   after: string,
   receipt: Receipt,
@@ -63,7 +62,8 @@ function cacheStates(
   for (const entity of entities) {
     entity.draftLimit.noteAppend();
     entity.streak.noteAppend(Date.now());
-    if (position === null) entity.needsRead = true;
+    // The next cycle of an entity that may expire reads anyway, and so finds the seq of a new beginning.
+    if (position === null || parts.mayExpire) entity.needsRead = true;
     else {
       draft.applyTo(entity);
       Object.assign(entity, { seq, position });

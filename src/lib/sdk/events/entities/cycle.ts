@@ -11,6 +11,8 @@ export interface CycleParts {
   readonly codec: Codec;
   readonly tracing: Tracing | undefined;
   readonly from: number;
+  /** Whether the kind has `beginsWith`. */
+  readonly mayExpire: boolean;
 }
 
 export interface Cycle {

@@ -2,8 +2,12 @@
 import { TrimmedError } from '../../client/errors.ts';
 import type { Cycle } from './cycle.ts';
 
+/** As `from`, it selects the first retained seq. */
+const LOG_START = undefined;
+
 /**
- * Yields the entries that match `tags`, from the seq `next` to the current end of the log.
+ * Yields the entries that match `tags`, from the seq `next` to the current end of the log. For entities that
+ * may expire, it skips trimmed entries.
  * @throws TrimmedError if the log is trimmed beyond the option `from`, or RangeError if it ends before that seq
  */
 export async function* readBatches(
@@ -11,20 +15,25 @@ export async function* readBatches(
   tags: readonly (readonly string[])[],
   next: number,
 ) {
-  const { log, from } = parts;
-  try {
-    for await (const batch of log.readCurrent({ tags, from: next, signal })) {
-      if (batch.start > from) throw new TrimmedError('', { start: batch.start });
-      if (Number.parseInt(batch.end, 10) < from - 1)
-        throw new RangeError(
-          `from is ${from}, beyond the end of the log, so new events would not count`,
-        );
-      yield batch;
+  const { log, from, mayExpire } = parts;
+  // Each further read follows a trim that has overtaken the previous one.
+  for (let first = mayExpire && next === 1 ? LOG_START : next; ; first = LOG_START) {
+    try {
+      for await (const batch of log.readCurrent({ tags, from: first, signal })) {
+        if (!mayExpire && batch.start > from) throw new TrimmedError('', { start: batch.start });
+        if (Number.parseInt(batch.end, 10) < from - 1)
+          throw new RangeError(
+            `from is ${from}, beyond the end of the log, so new events would not count`,
+          );
+        yield batch;
+      }
+      return;
+    } catch (error) {
+      if (!(error instanceof TrimmedError)) throw error;
+      if (mayExpire) continue;
+      const detail = `an entity may lack events, because the log is trimmed before seq ${error.start}. Turn off retention and trims, or let entities expire with the option beginsWith. If no entity needs those events, set the option from: ${error.start}`;
+      throw new TrimmedError(detail, error.fields);
     }
-  } catch (error) {
-    if (!(error instanceof TrimmedError)) throw error;
-    const detail = `an entity may lack events, because the log is trimmed before seq ${error.start}. Turn off retention and trims. If no entity needs those events, set the option from: ${error.start}`;
-    throw new TrimmedError(detail, error.fields);
   }
 }
 

@@ -102,7 +102,7 @@ describe('a trimmed log', () => {
   it('throws with and without a cached state, and names the option', async (t) => {
     const { log, wallets } = await setUp(t);
     await log.trim(2);
-    const error = { name: 'TrimmedError', start: 2, message: /option from: 2/ };
+    const error = { name: 'TrimmedError', start: 2, message: /option beginsWith.*option from: 2/ };
     await assert.rejects(wallets.load('a'), error);
     await assert.rejects(
       openWallets(log).decide('a', () => change(1)),
@@ -234,6 +234,16 @@ describe('readCurrent', () => {
       [1000, 1000, 500],
     );
     assert.equal(batches[0]?.end, (await log.read({ last: 0 })).position);
+  });
+
+  it('begins at the start of a trimmed log, but throws for a trimmed from', async (t) => {
+    const { log, events } = await setUp(t);
+    await events.append(change(1));
+    await log.trim(2);
+    const tags = ['wallet:a'];
+    const [batch] = await collected(log.readCurrent({ tags }));
+    assert.deepEqual([batch?.start, batch?.entries.map(({ seq }) => seq)], [2, [2]]);
+    await assert.rejects(collected(log.readCurrent({ tags, from: 1 })), { name: 'TrimmedError' });
   });
 
   it('starts over without waiting for the timeout of a node that hangs', async (t) => {
