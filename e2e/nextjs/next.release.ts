@@ -4,6 +4,7 @@ import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { packedTarball } from '../../harness/deploy/tarball.ts';
+import { findExcerpt } from '../../harness/manual/excerpts.ts';
 import { ROOT } from '../../harness/manual/pages.ts';
 import { CommandRun } from '../../harness/support/command.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
@@ -51,12 +52,22 @@ it('a Next.js application that has installed the tarball', async (suite) => {
     return { server, url, render };
   };
   const { server, url, render } = await serve('start', '.');
+  const log = new ReplicatedLogClient({ nodes: [master.url], signal: suite.signal });
   const call = async (path: string, body?: unknown) => {
     const request = body === undefined ? {} : { method: 'POST', body: JSON.stringify(body) };
     const response = await fetch(url + path, request);
     assert.equal(response.status, 200, server.errors);
     return response.json();
   };
+
+  await suite.test(
+    "starts its worker before any request, with the manual's instrumentation",
+    async () => {
+      const excerpt = findExcerpt('docs/reference/client.md', 'Next.js');
+      assert(readFileSync(join(project, 'instrumentation.js'), 'utf8').endsWith(excerpt));
+      await waitFor('the consumer', async () => (await log.consumers()).length === 1);
+    },
+  );
 
   await suite.test('appends in a route', async () => {
     assert.deepEqual(await call('/seats', BOOKED), { seq: 1 });
@@ -127,7 +138,6 @@ it('a Next.js application that has installed the tarball', async (suite) => {
     const dev = await serve('dev', 'hot-reload');
     // `SIGKILL` would leave the server's child process running.
     t.after(() => dev.server.child.kill() && dev.server.ended);
-    const log = new ReplicatedLogClient({ nodes: [master.url], signal: t.signal });
     const listCounts = async () => (await log.read({ tags: ['counted'] })).messages;
     const like = async (version: string, count: number) => {
       await call('/likes', 'reloaded');
