@@ -20,6 +20,7 @@ import { DELAY_BUGS } from './delay-bugs.ts';
 import { ELECTION_BUGS } from './election-bugs.ts';
 import { ENTITY_BUGS } from './entity-bugs.ts';
 import { HANDSHAKE_BUGS } from './handshake-bugs.ts';
+import { JOB_LIFE_BUGS } from './job-life-bugs.ts';
 import { MASTER_BUGS } from './master-bugs.ts';
 import { MEMBERSHIP_BUGS } from './membership-bugs.ts';
 import { MESSAGE_STATUS_BUGS } from './message-status-bugs.ts';
@@ -70,6 +71,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...mutantsForFeature(READ_CONCERN_BUGS),
   ...mutantsForFeature(DECISION_BUGS),
   ...mutantsForFeature(ENTITY_BUGS),
+  ...mutantsForFeature(JOB_LIFE_BUGS),
   ...mutantsForFeature(READ_MODEL_BUGS),
   ...mutantsForFeature(WORK_BUGS),
   ...mutantsForFeature(SCHEDULE_BUGS),
