@@ -2,7 +2,7 @@
 import type { FeatureBugs } from './mutant.ts';
 
 export const JOB_LIFE_BUGS: FeatureBugs = {
-  'examples/converter/converter.ts': {
+  'examples/converter/converter.mts': {
     'job life: an expired document counts as over': {
       text: '(isOver(state) ? null : e)',
       replacement: '(isActive(state) ? e : null)',
@@ -21,6 +21,10 @@ export const JOB_LIFE_BUGS: FeatureBugs = {
     'job life: a page that runs again is recorded again': {
       text: '|| page in state.texts',
       guarantee: 'A join happens once',
+    },
+    'job life: a viewer waits only for events': {
+      text: ', AbortSignal.timeout(5000)',
+      guarantee: 'A viewer sees an expiry',
     },
     'job life: urgent pages join the bulk queue': {
       text: "emit({ type: 'page-due', id, queue, page })",

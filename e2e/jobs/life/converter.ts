@@ -7,7 +7,7 @@ registerHooks({
   resolve: (name, context, next) => next(name === 'replicated-log/events' ? EVENTS : name, context),
 });
 
-export const { openConverter } = await import('../../../examples/converter/converter.ts');
+export const { openConverter } = await import('../../../examples/converter/converter.mts');
 
 /** A document's events, each as its type, or as its status if it ends the document. */
 export async function readHistory(log: ReplicatedLogClient, id: string): Promise<string[]> {

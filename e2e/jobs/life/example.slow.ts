@@ -56,6 +56,9 @@ describe('the converter', { concurrency: true }, () => {
       'b%20c?queue=bulk&pages=1',
     ])
       assert.equal(await send('PUT', path), 400, path);
+    await send('PUT', 'c?queue=bulk&pages=2');
+    await (await fetch(`${url}/documents/c`)).body?.cancel();
+    assert.equal(await send('DELETE', 'c'), 204);
     run.child.kill('SIGINT');
     const { code, errors } = await run.ended;
     assert.deepEqual([code, errors], [0, '']);
@@ -65,7 +68,7 @@ describe('the converter', { concurrency: true }, () => {
     const project = await copyProject(newDirectory(t));
     const folder = join(project, 'node_modules/replicated-log/examples/converter');
     cpSync(folder, join(project, 'converter'), { recursive: true });
-    const { url } = await start(t, project, 'node converter/main.ts');
+    const { url } = await start(t, project, 'node converter/main.mts');
     const { page, click, awaitStatus } = await openPage(t, url);
     await click('bulk');
     await awaitStatus('running');

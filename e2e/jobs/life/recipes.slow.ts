@@ -3,12 +3,14 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Tools } from '../../../examples/converter/converter.ts';
+import type { Tools } from '../../../examples/converter/converter.mts';
 import { startWithLag } from '../../../harness/sdk/client/layouts.ts';
 import { clientOf } from '../../../harness/sdk/client/support.ts';
 import { CommandRun } from '../../../harness/support/command.ts';
+import { setFaults } from '../../../harness/support/http/client.ts';
 import type { Environment } from '../../../harness/support/nodes/local.ts';
 import { range } from '../../../harness/support/range.ts';
+import { NEVER_MS } from '../../../harness/support/time.ts';
 import { waitFor } from '../../../harness/support/wait.ts';
 import { PermanentError } from '../../../src/client.ts';
 import { openConverter, readHistory } from './converter.ts';
@@ -33,7 +35,7 @@ async function setUp(t: TestContext, environment: Environment = {}) {
     stop.abort();
     return Promise.allSettled(workers);
   });
-  const { nodes } = await startWithLag(t, 'fixed', LAG_MS, environment);
+  const { nodes, lagging } = await startWithLag(t, 'fixed', LAG_MS, environment);
   const connect = () => clientOf(nodes, { signal: t.signal });
   const log = connect();
   const web = openConverter(log, TOOLS);
@@ -51,7 +53,7 @@ async function setUp(t: TestContext, environment: Environment = {}) {
         consumers.length === 2 && consumers.every((c) => c.backlog + c.inFlight + c.dead === 0)
       );
     });
-  return { nodes, log, web, startCopies, load, awaitStatus, awaitIdle };
+  return { nodes, lagging, log, web, startCopies, load, awaitStatus, awaitIdle };
 }
 
 describe('status and result', { concurrency: true }, () => {
@@ -225,6 +227,42 @@ describe('fan-out and join', { concurrency: true }, () => {
     await awaitIdle();
     const history = (await readHistory(log, 'a')).filter((name) => name !== 'started');
     assert.deepEqual(history, ['uploaded', 'converted', 'converted', 'merge-due', 'done']);
+  });
+});
+
+describe('progress', { concurrency: true }, () => {
+  function startViewer(converter: ReturnType<typeof openConverter>, signal: AbortSignal) {
+    const statuses: string[] = [];
+    const ended = (async () => {
+      for await (const { status } of converter.watch('a', signal)) statuses.push(status);
+    })();
+    const awaitStatus = (status: string) => waitFor(status, () => statuses.at(-1) === status);
+    return { statuses, ended, awaitStatus };
+  }
+
+  it('shows an expiry in an idle log, and ends without an error when its viewer leaves', async (t) => {
+    const { log, web } = await setUp(t);
+    await web.upload('a', 1, 'bulk');
+    const left = new AbortController();
+    const viewer = startViewer(web, AbortSignal.any([left.signal, t.signal]));
+    await waitFor("the tail's first batch", () => viewer.statuses.length >= 2);
+    await log.trim(2);
+    await viewer.awaitStatus('unknown');
+    left.abort();
+    await viewer.ended;
+  });
+
+  it("shows a change that its tail's node lacks", async (t) => {
+    const { nodes, lagging, web } = await setUp(t);
+    await web.upload('a', 1, 'bulk');
+    const log = clientOf(nodes, { signal: t.signal });
+    const stuck = clientOf([lagging], { tailCheckMs: NEVER_MS, onRetry() {} });
+    log.tailBatches = (options) => stuck.tailBatches(options);
+    const viewer = startViewer(openConverter(log, TOOLS), t.signal);
+    await waitFor("the tail's first batch", () => viewer.statuses.length >= 2);
+    await setFaults(lagging, { errorRate: 1 });
+    await web.cancel('a');
+    await viewer.awaitStatus('cancelled');
   });
 });
 

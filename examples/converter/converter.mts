@@ -41,7 +41,6 @@ export function openConverter(log: ReplicatedLogClient, tools: Tools) {
 
   const upload = (id: string, pages: number, queue: string) =>
     documents.decide(id, (_, version) => (version ? null : { type: 'uploaded', id, pages, queue }));
-
   const record = (e: EventInput<typeof definitions>) =>
     documents.decide(e.id, (state) => (isOver(state) ? null : e));
 
@@ -103,10 +102,16 @@ export function openConverter(log: ReplicatedLogClient, tools: Tools) {
     Promise.all([work('urgent', 4, signal), work('bulk', 4, signal)]);
 
   async function* watch(id: string, signal: AbortSignal) {
-    const load = async () => (await documents.load(id, { signal })).state;
-    yield await load();
-    const changes = events.tailBatches({ tags: tagDocument({ id }), last: 1, signal });
-    for await (const _ of changes) yield await load();
+    while (!signal.aborted) {
+      const round = AbortSignal.any([signal, AbortSignal.timeout(5000)]);
+      try {
+        yield (await documents.load(id, { signal })).state;
+        const changes = events.tailBatches({ tags: tagDocument({ id }), last: 1, signal: round });
+        for await (const _ of changes) yield (await documents.load(id, { signal })).state;
+      } catch (error) {
+        if (!round.aborted) throw error;
+      }
+    }
   }
 
   return { upload, cancel, watch, runWorkers };

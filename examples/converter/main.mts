@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ReplicatedLogClient } from 'replicated-log';
 import { startLog } from 'replicated-log/testing';
-import { isActive, openConverter } from './converter.ts';
+import { isActive, openConverter } from './converter.mts';
 
 const PAGE = readFileSync(new URL('page.html', import.meta.url));
 const DOCUMENT = /^\/documents\/([\w-]{1,64})(?:\?queue=(urgent|bulk)&pages=([1-9]\d?))?$/;
@@ -40,7 +40,7 @@ async function route({ method, url = '' }: IncomingMessage, response: ServerResp
 
 const server = createServer((request, response) =>
   route(request, response).catch((error) => {
-    if (!response.closed) console.error(error);
+    console.error(error);
     response.destroy();
   }),
 ).listen(Number(PORT), '127.0.0.1', () =>
