@@ -29,7 +29,7 @@ async function openPage(t: TestContext, url: string) {
   const page = await context.newPage();
   await page.goto(url);
   const click = (name: string) => page.getByRole('button', { name }).click();
-  const awaitStatus = (text: string) => page.getByRole('status').getByText(text).waitFor();
+  const awaitStatus = (text: string | RegExp) => page.getByRole('status').getByText(text).waitFor();
   const readProgress = async () =>
     Number(await page.getByRole('progressbar').getAttribute('value'));
   return { page, click, awaitStatus, readProgress };
@@ -70,8 +70,11 @@ describe('the converter', { concurrency: true }, () => {
     cpSync(folder, join(project, 'converter'), { recursive: true });
     const { url } = await start(t, project, 'node converter/main.mts');
     const { page, click, awaitStatus } = await openPage(t, url);
+    // These fill the queue, so that a busy machine cannot finish the next document before the click.
+    for (const id of 'abc')
+      await fetch(`${url}/documents/${id}?queue=bulk&pages=99`, { method: 'PUT' });
     await click('bulk');
-    await awaitStatus('running');
+    await awaitStatus(/queued|running/);
     await click('Cancel');
     await awaitStatus('cancelled');
     await page.reload();

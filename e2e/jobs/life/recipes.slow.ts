@@ -16,6 +16,8 @@ import { PermanentError } from '../../../src/client.ts';
 import { openConverter, readHistory } from './converter.ts';
 
 const LAG_MS = 25;
+/** Of one queue, in both copies. One copy may prefetch a short queue, so that only its half runs. */
+const HANDLERS = 8;
 const WORKER = `${import.meta.dirname}/crashing-worker.ts`;
 const TOOLS: Tools = {
   convertPage: async (_id, page) => `p${page}`,
@@ -80,7 +82,7 @@ describe('status and result', { concurrency: true }, () => {
     const convertPage = t.mock.fn(() => hasExpired.promise);
     startCopies({ convertPage });
     const receipt = await web.upload('a', 10, 'bulk');
-    await waitFor('all handlers to run', () => convertPage.mock.callCount() === 8);
+    await waitFor('running jobs', () => convertPage.mock.callCount() >= 4);
     await log.trim((receipt?.seq ?? 0) + 1);
     hasExpired.resolve('late');
     await waitFor('dead letters', async () => {
@@ -90,7 +92,7 @@ describe('status and result', { concurrency: true }, () => {
     });
     for (const { error } of await log.deadLetters('convert-bulk'))
       assert.match(`${error}`, /has expired/);
-    assert.equal(convertPage.mock.callCount(), 8);
+    assert(convertPage.mock.callCount() <= HANDLERS, 'a waiting job has run');
     assert.deepEqual(new Set(await readHistory(log, 'a')), new Set(['started']));
   });
 
@@ -129,13 +131,11 @@ describe('cancellation', { concurrency: true }, () => {
       },
     });
     await web.upload('a', 20, 'bulk');
-    await waitFor('all handlers to run', () => signals.length === 8);
+    await waitFor('running jobs', () => signals.length >= 4);
     await web.cancel('a');
     await awaitIdle();
-    assert.deepEqual(
-      signals.map(({ aborted }) => aborted),
-      Array(8).fill(true),
-    );
+    assert(signals.length <= HANDLERS, 'a waiting job has run');
+    assert(signals.every(({ aborted }) => aborted));
     assert.equal((await readHistory(log, 'a')).at(-1), 'cancelled');
   });
 
@@ -285,11 +285,11 @@ describe('priority', { concurrency: true }, () => {
       });
       await waitFor(
         'a full queue',
-        async () => blocked === 8 && (await log.consumer(`convert-${full}`)).backlog >= 5000,
+        async () => blocked === HANDLERS && (await log.consumer(`convert-${full}`)).backlog >= 5000,
       );
       await web.upload('other', 10, other);
       await awaitStatus('other', 'done');
-      assert.equal(blocked, 8);
+      assert.equal(blocked, HANDLERS);
       unblocked.resolve('text');
     });
   }
