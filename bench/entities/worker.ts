@@ -1,5 +1,6 @@
 /** The process of an `Application` with entities. */
 import { serveCalls } from '../measure/application.ts';
+import { type CartSize, connectCarts } from './carts.ts';
 import { CLIENTS, type SystemName } from './clients.ts';
 import { type CommandSlice, runCommands } from './commands.ts';
 import { verifyBalance, type Wallets } from './wallets.ts';
@@ -13,6 +14,7 @@ const CALLS = {
   runCommands: (name: SystemName, slice: CommandSlice) => runCommands(clients[name].charge, slice),
   verifyBalance: (name: SystemName, id: string, charges: number) =>
     verifyBalance(clients[name], id, charges),
+  verifyCart: (url: string, size: CartSize) => connectCarts(url).verify(size),
 };
 
 export type Calls = typeof CALLS;

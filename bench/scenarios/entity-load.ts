@@ -1,5 +1,6 @@
-/** The time and the client's memory for the first load of an entity with a long history. */
+/** The time and the client's memory for the first load of an entity with a long history or a large state. */
 
+import { connectCarts } from '../entities/carts.ts';
 import { type System, startSystem } from '../entities/systems.ts';
 import type { Calls } from '../entities/worker.ts';
 import { Application } from '../measure/application.ts';
@@ -13,6 +14,14 @@ import type { Scenario } from './scenario.ts';
 const MIB = 2 ** 20;
 /** Each is also the id of its wallet. */
 const HISTORY_LENGTHS = [settings.messages / 10, settings.messages];
+const CART_EVENTS = settings.isQuick ? 5000 : 10_000;
+const CART_SIZES = [200, 5000].map((items) => ({ items, events: CART_EVENTS }));
+
+/** A row of the table. `load` also verifies the state. */
+interface Subject {
+  readonly label: string;
+  load(application: Application<Calls>): Promise<void>;
+}
 
 export const entityLoad: Scenario = {
   name: 'entity-load',
@@ -20,11 +29,24 @@ export const entityLoad: Scenario = {
   async run() {
     const system = await startSystem('entities');
     for (const length of HISTORY_LENGTHS) await system.wallets.create(`${length}`, length);
-    const samples = await interleave(HISTORY_LENGTHS, settings.repeats, (length) =>
-      measureLoad(system, length),
+    for (const size of CART_SIZES) await connectCarts(system.url).create(size);
+    const wallets = HISTORY_LENGTHS.map(
+      (length): Subject => ({
+        label: `${numberText(length)} events`,
+        load: (application) => application.call('verifyBalance', system.name, `${length}`, length),
+      }),
     );
-    const rows = [...samples].map(([length, loads]) => [
-      `${numberText(length)} events`,
+    const carts = CART_SIZES.map(
+      (size): Subject => ({
+        label: `${numberText(size.events)} events, ${numberText(size.items)} items in the state`,
+        load: (application) => application.call('verifyCart', system.url, size),
+      }),
+    );
+    const samples = await interleave([...wallets, ...carts], settings.repeats, (subject) =>
+      measureLoad(system, subject),
+    );
+    const rows = [...samples].map(([{ label }, loads]) => [
+      label,
       computeSpread(loads.map(({ elapsedMs }) => elapsedMs)),
       median(loads.map(({ beforeBytes }) => beforeBytes / MIB)),
       median(loads.map(({ peakBytes }) => peakBytes / MIB)),
@@ -34,12 +56,12 @@ export const entityLoad: Scenario = {
   },
 };
 
-async function measureLoad({ name, url }: System, historyLength: number) {
+async function measureLoad({ name, url }: System, { load }: Subject) {
   const application = new Application<Calls>('entities/worker.ts');
   await application.call('connect', name, url);
   const beforeBytes = readResidentBytes(application.pid);
   const start = performance.now();
-  await application.call('verifyBalance', name, `${historyLength}`, historyLength);
+  await load(application);
   const elapsedMs = performance.now() - start;
   const peakBytes = readPeakResidentBytes(application.pid);
   await application.stop();
