@@ -13,8 +13,11 @@ import {
 
 const listTags = (id: string) => [`wallet:${id}`];
 
-export function connectLog(url: string, command: 'entity' | 'commandId' | 'decide'): Wallets {
-  const events = new EventLog(new ReplicatedLogClient({ nodes: [url], timeoutMs: 60_000 }), {
+export function connectLog(
+  nodes: readonly string[],
+  command: 'entity' | 'commandId' | 'decide',
+): Wallets {
+  const events = new EventLog(new ReplicatedLogClient({ nodes, timeoutMs: 60_000 }), {
     charged: event<Omit<WalletEvent, 'type'>>(({ wallet }) => listTags(wallet)),
   });
   const wallets = events.entity({ tags: listTags, initial: openWallet, evolve });

@@ -7,7 +7,7 @@ import { settings } from '../settings.ts';
 
 export type { Environment };
 
-const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+export const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
 /** The same setting as in the Dockerfile. It also applies to the baseline server. */
 const HUGE_PAGES = { GLIBC_TUNABLES: process.env.GLIBC_TUNABLES ?? 'glibc.malloc.hugetlb=1' };

@@ -4,6 +4,7 @@ import type pg from 'pg';
 import { ReplicatedLogClient } from '../../src/client.ts';
 import { EventLog, event } from '../../src/events.ts';
 import { type FollowOptions, ReadModel } from '../../src/postgres.ts';
+import { runUntilStopped } from '../consumers/queue.ts';
 import { decideCharge, evolve, generateHistory, openWallet } from '../entities/wallets.ts';
 import { type Apply, applyEach, type Charge, type ProjectedWallets } from './spending.ts';
 
@@ -11,12 +12,16 @@ const TAGS = ['of:wallets'];
 
 const listTags = (id: string) => [`wallet:${id}`];
 
+export interface ProjectedLog extends Required<Omit<ProjectedWallets, 'analyze'>> {
+  stopFollowing(): Promise<void>;
+}
+
 export async function connectProjectedLog(
-  url: string,
+  nodes: readonly string[],
   pool: pg.Pool,
   isFollowing: boolean,
-): Promise<ProjectedWallets> {
-  const log = new ReplicatedLogClient({ nodes: [url], timeoutMs: 60_000 });
+): Promise<ProjectedLog> {
+  const log = new ReplicatedLogClient({ nodes, timeoutMs: 60_000 });
   const events = new EventLog(log, {
     charged: event<Charge>(({ wallet }) => [...listTags(wallet), ...TAGS]),
   });
@@ -36,13 +41,16 @@ export async function connectProjectedLog(
     );
   const spending = new ReadModel(pool, log, { name: 'spending', tags: TAGS });
   await spending.migrate();
-  if (isFollowing) void project(spending, {}, applyEach);
+  const follower = isFollowing
+    ? runUntilStopped((signal) => project(spending, { signal }, applyEach))
+    : null;
   return {
     async create(id, count) {
       for (const batch of generateHistory(id, count)) await events.append(batch);
     },
     charge: (id) => wallets.decide(id, (wallet) => decideCharge(id, wallet)),
     caughtUp: () => spending.caughtUp(),
+    stopFollowing: async () => follower?.stop(),
     async rebuild(max, apply, call = 'follow') {
       const model = new ReadModel(pool, log, { name: randomUUID(), tags: TAGS });
       const stopping = new AbortController();

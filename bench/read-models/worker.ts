@@ -25,7 +25,7 @@ const CALLS = {
     pool = new pg.Pool({ connectionString, idleTimeoutMillis: 0 });
     wallets = await (logUrl === null
       ? connectProjectedEmmett(connectionString, isProjecting)
-      : connectProjectedLog(logUrl, pool, isProjecting));
+      : connectProjectedLog([logUrl], pool, isProjecting));
   },
 
   /** Returns their ids. */

@@ -13,6 +13,7 @@ import { entities } from './entities.ts';
 import { entityLoad } from './entity-load.ts';
 import { events } from './events.ts';
 import { failover } from './failover.ts';
+import { features } from './features.ts';
 import { growth } from './growth.ts';
 import { largeLog } from './large-log.ts';
 import { memory } from './memory.ts';
@@ -82,6 +83,7 @@ export const SCENARIOS: readonly Scenario[] = [
   anywhere,
   retention,
   streams,
+  features,
   testServer,
   backup,
 ];

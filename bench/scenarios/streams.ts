@@ -1,8 +1,8 @@
 /** Throughput of the streams gateway compared with our client, and its memory usage. */
 import { startCluster } from '../measure/cluster.ts';
+import { startGateway } from '../measure/gateway.ts';
 import { loadTable, versus } from '../measure/load-table.ts';
 import { restingBytes } from '../measure/memory.ts';
-import { spawnScript } from '../measure/processes.ts';
 import { post } from '../measure/requests.ts';
 import { alternate, type Target } from '../measure/targets.ts';
 import type { Table } from '../report/table.ts';
@@ -21,7 +21,7 @@ export const streams: Scenario = {
   async run({ load }) {
     // Use separate clusters. Otherwise the gateway would have to consume the appends of the other
     // targets.
-    const gateway = await startGateway();
+    const gateway = await startClusterWithGateway();
     const other = await startCluster(2);
     await fetch(`${gateway.url}/s`, { method: 'PUT', headers: JSON_TYPE });
     const all = { variant: '', connections: 64, messages: 1 };
@@ -48,23 +48,15 @@ export const streams: Scenario = {
   },
 };
 
-async function startGateway() {
+async function startClusterWithGateway() {
   const { master, pids } = await startCluster(2);
-  const options = ['--port', '0', '--nodes', `${master.port}`, ...LIMITS];
-  const started = spawnScript(['src/cli.ts', 'streams', ...options]);
-  const { url, port } = await started.waitForEvent('listening');
-  await started.waitForEvent('streams-loaded');
-  return {
-    url: url as string,
-    port: port as number,
-    master,
-    pids: { front: started.pid, ...pids },
-  };
+  const { url, port, pid } = await startGateway([master.url], LIMITS);
+  return { url, port, master, pids: { front: pid, ...pids } };
 }
 
 /** Resident bytes per stream and per message, for the gateway and the master. */
 async function memory(): Promise<Table> {
-  const { url, pids, master } = await startGateway();
+  const { url, pids, master } = await startClusterWithGateway();
   const count = settings.messages / 100;
   const resting = () =>
     Promise.all([pids.front, master.pid].map((pid) => restingBytes(pid, REST_MS)));

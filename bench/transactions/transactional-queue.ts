@@ -16,7 +16,10 @@ export async function createOrders(pool: Pool): Promise<void> {
 }
 
 /** Commits an order and its job. Returns the `performance.now()` at which it has sent `COMMIT`. */
-export async function commitOrder(pool: Pool, queue: TransactionalQueue): Promise<number> {
+export async function commitOrder(
+  pool: Pool,
+  queue: Pick<TransactionalQueue, 'add'>,
+): Promise<number> {
   const tx = await pool.connect();
   await tx.query('BEGIN');
   await tx.query('INSERT INTO orders (cents) VALUES ($1)', [450]);
