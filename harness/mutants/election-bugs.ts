@@ -161,24 +161,36 @@ export const ELECTION_BUGS: Bugs = {
     'a heartbeat response confirms heartbeats that were sent later': {
       text: 'heartbeatId: this.#heartbeatId,',
       replacement: 'heartbeatId: this.#heartbeatId + 9,',
-      breaks: ['linearizable', 'member-change-safety'],
+      breaks: ['member-change-safety', 'check-quorum'],
     },
   },
   'server/core/concerns/read-index.ts': {
-    'a linearizable read is served without a round of heartbeats': {
-      text: 'heartbeatId >= confirmedId || length > committed;',
-      replacement: 'heartbeatId < 0 * confirmedId || length > committed;',
+    'a linearizable read is served without a confirmation': {
+      text: 'checkId > confirmedId || length > committed;',
+      replacement: 'checkId < 0 * confirmedId || length > committed;',
       breaks: ['linearizable'],
     },
   },
   'server/core/replication/cluster.ts': {
     'members that lost their disks confirm a master': {
-      text: 'this.#members.filter((peer) => peer.isComplete)',
-      replacement: 'this.#members',
+      text: '(peer.isComplete ? peer.progress.confirmedCheck : 0)',
+      replacement: 'peer.progress.confirmedCheck',
       breaks: ['check-quorum', 'linearizable'],
     },
   },
   'server/core/replication/peer.ts': {
+    'the ack of an earlier frame confirms a read': {
+      text: 'progress.confirm(ack.bootId, frame.atSend);',
+      replacement:
+        'progress.confirm(ack.bootId, progress.snapshot(now, this.#context.awaitedCheck()));',
+      breaks: ['linearizable'],
+    },
+    'the response to an earlier heartbeat confirms a read': {
+      text: 'this.progress.confirm(response.bootId, atSend);',
+      replacement:
+        'this.progress.confirm(response.bootId, { ...atSend, checkId: this.#context.awaitedCheck() });',
+      breaks: ['linearizable'],
+    },
     'leadership is offered to a member that is incomplete or lags': {
       text: "return this.status === 'Healthy' && this.isComplete && this.countedLength >= length;",
       replacement: "return this.status === 'Healthy' && length >= 0;",

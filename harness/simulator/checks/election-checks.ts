@@ -36,6 +36,7 @@ const NEVER = { number: 0, at: Number.NEGATIVE_INFINITY };
 interface PeerRecord {
   bootId: string;
   disk: string | null;
+  /** The last heartbeat that it responded to without a newer ballot. */
   lastConfirmed: Pick<Call, 'number' | 'at'>;
 }
 
@@ -50,6 +51,8 @@ interface Term {
    */
   readonly ackedLengths: Map<string, number>;
   readonly lists: Map<string, MemberList>;
+  /** By bootId: the call number of the newest frame that the incarnation has acknowledged. */
+  readonly ackedCalls: Map<string, number>;
   /** The master's machine, and the last member list that it wrote; null before it takes over. */
   machine: Machine | null;
   list: MemberList | null;
@@ -93,6 +96,7 @@ export class ElectionChecks implements Observer {
         promises: new Map(),
         ackedLengths: new Map(),
         lists: new Map(),
+        ackedCalls: new Map(),
         machine: null,
         list: null,
         committed: 0,
@@ -253,7 +257,9 @@ export class ElectionChecks implements Observer {
     term.peers.set(peer.id, { bootId, disk, lastConfirmed });
   }
 
-  beforeAck({ master }: Call, { part }: Frame, { bootId, length }: Ack): void {
+  beforeAck({ master, number }: Call, { part }: Frame, { bootId, length }: Ack): void {
+    const { ackedCalls } = this.#getTerm(master);
+    ackedCalls.set(bootId, Math.max(ackedCalls.get(bootId) ?? 0, number));
     const disk = this.#disks.get(bootId);
     if (disk !== undefined && !part?.hasMore) this.#recordAck(this.#getTerm(master), disk, length);
   }
@@ -263,14 +269,18 @@ export class ElectionChecks implements Observer {
   }
 
   /**
-   * A master may serve a read only if a majority of the listed disks responded to requests sent
-   * after the read arrived.
+   * A master may serve a read only if a majority of the listed disks responded to heartbeats or
+   * frames sent after the read arrived.
    */
   readConfirmed(machine: Machine, master: Master, calls: number): void {
     const list = this.#getMemberList(master);
-    const since = [...this.#getTerm(master).peers].filter(([id, { disk, lastConfirmed }]) => {
-      return lastConfirmed.number > calls && isVoter(list, id, disk);
+    const { peers, ackedCalls } = this.#getTerm(master);
+    const since = [...peers].filter(([id, { bootId, disk, lastConfirmed }]) => {
+      const newestCall = Math.max(lastConfirmed.number, ackedCalls.get(bootId) ?? 0);
+      return newestCall > calls && isVoter(list, id, disk);
     });
+    const isByFrame = since.some(([, { lastConfirmed }]) => lastConfirmed.number <= calls);
+    if (isByFrame) this.#world.reached('read-confirmed-by-ack');
     const isMajority = 1 + since.length >= majorityOf(list.members.length);
     const message = `${machine.id} served a read that only ${since.length} other members confirmed`;
     must('linearizable', isMajority, message);

@@ -221,6 +221,7 @@ export const ELECTED: ClusterKind = {
     'handover-done',
     'linearizable-master',
     'linearizable-secondary',
+    'read-confirmed-by-ack',
     'log-cut',
     'loss-accepted-by-master',
     'master-gone',

@@ -2,8 +2,11 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { MasterHarness } from '../../../../harness/server/core/master-harness.ts';
 import { NodeHarness } from '../../../../harness/server/core/node-harness.ts';
+import { HEARTBEAT_FALLBACK_MS } from '../../../../src/lib/server/core/concerns/leadership-checks.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
+/** When a check that began at the election falls back to heartbeats. */
+const FALLBACK_AT = 3000 + HEARTBEAT_FALLBACK_MS;
 
 /** An elected master with an empty log and open streams to a and c. */
 function elected(): NodeHarness {
@@ -25,7 +28,7 @@ describe('Master: a linearizable read', () => {
     const { ends } = read(harness);
     harness.reply('a', 0);
     assert.deepEqual(ends, [], 'this heartbeat was sent before the read');
-    harness.tick(3000).did('heartbeat a').reply('a', 0);
+    harness.tick(FALLBACK_AT).did('heartbeat a').reply('a', 0);
     assert.deepEqual(ends, ['confirmed']);
   });
 
@@ -34,7 +37,7 @@ describe('Master: a linearizable read', () => {
     const before = read(harness);
     harness.append('x', 1);
     const after = read(harness);
-    harness.tick(3000).reply('a', 0);
+    harness.tick(FALLBACK_AT).reply('a', 0);
     assert.deepEqual([before.ends, after.ends], [['confirmed'], []]);
     harness.ack('a', 1);
     assert.deepEqual(after.ends, ['confirmed']);
@@ -89,7 +92,7 @@ describe('Master: responses that a newer master could invalidate', () => {
     const check = (deadline = NEVER) =>
       harness.master.confirmLeadership(deadline, harness.now, (end) => ends.push(end));
     check();
-    harness.reply('a', 0).tick(3000).reply('a', 0);
+    harness.reply('a', 0).tick(FALLBACK_AT).reply('a', 0);
     assert.deepEqual(ends, ['confirmed']);
     check(3100);
     assert.ok(harness.node.nextWakeAt() <= 3100);
@@ -165,7 +168,7 @@ describe('Master: a leadership check', () => {
     const ends: string[] = [];
     harness.master.confirmLeadership(NEVER, harness.now, (end) => ends.push(end));
     for (let round = 0; round < 2; round += 1) {
-      harness.tick(harness.now);
+      harness.tick(harness.now + HEARTBEAT_FALLBACK_MS);
       for (const id of ['a', 'c']) harness.reply(id, 0, { isComplete: false, bootId: `${id}/2` });
     }
     assert.deepEqual(ends, []);

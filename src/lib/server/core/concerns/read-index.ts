@@ -3,19 +3,19 @@
  * Theory and Practice", 6.4). A read records the log length on arrival, and may be served once both
  * of these are true:
  *
- * - A majority has responded to a heartbeat sent after the read arrived, so no newer master was
- *   active at that time.
+ * - A majority has responded to a frame or a heartbeat sent after the read arrived, so no newer
+ *   master was active at that time.
  * - The recorded length is committed, so the result cannot be rolled back.
  *
- * Concurrent reads share heartbeats.
+ * Concurrent reads share those messages.
  */
 
 /** Why the wait ended. The read may be served only after `confirmed`. */
 export type ConfirmEnd = 'confirmed' | 'timeout' | 'stopping' | 'fenced';
 
 export interface ReadWait {
-  /** The id of the last heartbeat sent before the read arrived. */
-  readonly heartbeatId: number;
+  /** The id of the read's leadership check. */
+  readonly checkId: number;
   /** The log length when the read arrived. */
   readonly length: number;
   /** In ms on the core's clock; Infinity for never. */
@@ -25,7 +25,7 @@ export interface ReadWait {
 }
 
 export class ReadIndex {
-  /** In arrival order, so heartbeat ids and lengths never decrease. */
+  /** In arrival order, so check ids and lengths never decrease. */
   #waits: ReadWait[] = [];
 
   /** The number of pending reads. */
@@ -52,12 +52,12 @@ export class ReadIndex {
 
   /**
    * Ends the waits that are now confirmed.
-   * @param confirmedId the id of the last heartbeat that a majority has responded to
+   * @param confirmedId the newest check that a majority has confirmed
    * @param committed the committed length
    */
   settle(confirmedId: number, committed: number): void {
-    const isPending = ({ heartbeatId, length }: ReadWait) =>
-      heartbeatId >= confirmedId || length > committed;
+    const isPending = ({ checkId, length }: ReadWait) =>
+      checkId > confirmedId || length > committed;
     const count = this.#waits.findIndex(isPending);
     const confirmed = this.#waits.splice(0, count < 0 ? this.#waits.length : count);
     for (const wait of confirmed) wait.onEnd('confirmed');

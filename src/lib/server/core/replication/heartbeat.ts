@@ -2,8 +2,8 @@
  * Schedules the heartbeats to one secondary: at most one in flight, one per interval, and an
  * immediate one on demand, for example after a stream failure.
  *
- * Heartbeat ids increase across all peers of a master. A response confirms leadership only for
- * requests that arrived before its heartbeat was sent.
+ * Heartbeat ids increase across all peers of a master. A response confirms only what the master had
+ * decided before its heartbeat was sent, such as a new member list.
  */
 import { PauseDetector } from './pause-detector.ts';
 import type { ProgressAtSend } from './progress.ts';
@@ -16,7 +16,7 @@ export interface HeartbeatConfig {
 }
 
 /** A heartbeat whose response reported no newer ballot: its id, and when it was sent, in ms. */
-export interface Confirmation {
+interface Confirmation {
   readonly heartbeatId: number;
   readonly sentAt: number;
 }

@@ -24,6 +24,8 @@ export interface Demand {
   lastAwaited(): number;
   /** The largest write concern of a waiting append, but at least the majority that commits it. */
   nodesNeeded(): number;
+  /** The id of the newest leadership check if a majority has not confirmed it yet; otherwise 0. */
+  awaitedCheck(): number;
 }
 
 export const LINGER: Linger = { awaitedMs: 2, unawaitedMs: 10 };

@@ -12,7 +12,7 @@ const OWN_LENGTH = 7;
 /** A secondary whose incarnation A is known to have `length` messages. */
 function progressAt(length: number): Progress {
   const progress = new Progress(() => OWN_LENGTH);
-  assert.equal(progress.updateLength('A', length, true, progress.snapshot(0)), 'first-contact');
+  assert.equal(progress.updateLength('A', length, true, progress.snapshot(0, 0)), 'first-contact');
   return progress;
 }
 
@@ -37,8 +37,8 @@ describe('Progress: a reported length', () => {
   for (const [what, atSend, now, reported, then] of lengths) {
     it(what, () => {
       const progress = progressAt(atSend);
-      const request = progress.snapshot(0);
-      progress.updateLength('A', now, true, progress.snapshot(0));
+      const request = progress.snapshot(0, 0);
+      progress.updateLength('A', now, true, progress.snapshot(0, 0));
       assert.equal(
         `${progress.updateLength('A', reported, true, request)} to ${progress.acked}`,
         then,
@@ -50,7 +50,7 @@ describe('Progress: a reported length', () => {
     for (const length of [0, 4, 9]) {
       const progress = progressAt(4);
       assert.equal(
-        progress.updateLength('B', length, true, progress.snapshot(0)),
+        progress.updateLength('B', length, true, progress.snapshot(0, 0)),
         'new-incarnation',
       );
       assert.deepEqual([progress.acked, progress.bootId], [length, 'B']);
@@ -63,7 +63,7 @@ describe('Progress: a reported length', () => {
     progress.lastBallot = { epoch: 1, writer: 'W' };
     progress.nodeId = 'n';
     assert.equal(progress.received(9), true);
-    progress.updateLength('B', 4, true, progress.snapshot(0));
+    progress.updateLength('B', 4, true, progress.snapshot(0, 0));
     const { isComplete, lastBallot: newest, nodeId } = progress;
     assert.deepEqual([isComplete, newest, nodeId], [null, null, null]);
     assert.equal(progress.received(1), true);
@@ -94,7 +94,7 @@ function reorderResponses(dice: Dice): void {
     if (act <= 2) length += dice.integer(0, 3);
     else if (act === 3) [incarnation, length] = [incarnation + 1, 0];
     else if (act <= 5)
-      requests.push({ atSend: progress.snapshot(step), sentAt: step, reported: null });
+      requests.push({ atSend: progress.snapshot(step, 0), sentAt: step, reported: null });
     else if (requests.length > 0) {
       const request = dice.pick(requests);
       request.reported ??= { incarnation: `incarnation-${incarnation}`, length };
@@ -108,6 +108,6 @@ function reorderResponses(dice: Dice): void {
       assert.equal(progress.acked, known.length);
     }
   }
-  progress.updateLength(`incarnation-${incarnation}`, length, true, progress.snapshot(99));
+  progress.updateLength(`incarnation-${incarnation}`, length, true, progress.snapshot(99, 0));
   assert.deepEqual([progress.acked, progress.bootId], [length, `incarnation-${incarnation}`]);
 }
