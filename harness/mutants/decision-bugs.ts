@@ -14,8 +14,8 @@ export const DECISION_BUGS: FeatureBugs = {
       guarantee: "A decider's error is not based on a stale history",
     },
     'decide: a read at majority counts as a confirmation': {
-      text: "this.#update(nodes.masterReads, 'linearizable');",
-      replacement: "this.#update(nodes.masterReads, 'majority');",
+      text: "this.#update(reads, 'linearizable');",
+      replacement: "this.#update(reads, 'majority');",
       guarantee: 'An unconfirmed decision is never returned',
     },
     "decide: the client's appends are not awaited": {

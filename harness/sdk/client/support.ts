@@ -4,6 +4,7 @@ import type { TestContext } from 'node:test';
 import { ReplicatedLogClient, type TailEntry, type TailOptions } from '../../../src/client.ts';
 import { RouteHealth } from '../../../src/lib/sdk/client/line-stream/route-health.ts';
 import { HEDGE_MS } from '../../../src/lib/sdk/client/read/hedge.ts';
+import { NodePool } from '../../../src/lib/sdk/client/routing/node-pool.ts';
 import { listen } from '../../server/http/listen.ts';
 import { validatingFetch } from '../../support/http/validating-fetch.ts';
 import { holdTimers } from '../../support/time.ts';
@@ -34,6 +35,11 @@ export const SHORT_TIMEOUT = { ...QUICK, timeoutMs: 1500 };
 /** Until the test ends, reads go to the next node only after a failure, however slow the machine is. */
 export function disableHedging(t: TestContext): void {
   holdTimers(t, HEDGE_MS);
+}
+
+/** Until the test ends, a linearizable read finds no master without any request, and so starts at the first node. */
+export function disableMasterSearch(t: TestContext): void {
+  t.mock.method(NodePool.prototype, 'masterWithin', () => Promise.reject(new Error('no master')));
 }
 
 /**

@@ -5,6 +5,7 @@ import { startNodes } from '../../../../harness/sdk/client/layouts.ts';
 import {
   clientOf,
   collected,
+  disableMasterSearch,
   fakeNode,
   rejectWith,
   seqsOf,
@@ -71,6 +72,7 @@ describe('the option last', () => {
   });
 
   it("fails over from a node that is catching up, after that node's share of waitMs", async (t) => {
+    disableMasterSearch(t);
     const lagging = await fakeNode(t, rejectWith(503, 'not-caught-up', { length: 1, minSeq: 3 }));
     const { master } = await startWith(t, ['a', 'b', 'c']);
     const { messages } = await clientOf([lagging, master]).read({ last: 2 });

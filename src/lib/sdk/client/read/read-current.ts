@@ -41,9 +41,8 @@ export async function* readCurrent(
   { tags, from, last, limit }: CurrentOptions,
 ): AsyncGenerator<CurrentBatch, void> {
   if (limit === 0) throw new RangeError('limit must be at least 1');
-  const { urls, masterReads } = nodes;
-  await nodes.locateMaster(scope);
-  const retries = transport.retries(urls, scope, 'readCurrent');
+  const readNodes = await nodes.forReads(scope, { readConcern: 'linearizable' });
+  const retries = transport.retries(nodes.urls, scope, 'readCurrent');
   let rest = { from, last, limit };
   for (let waitMs = WAIT_STEP_MS; ; waitMs = Math.min(waitMs + WAIT_STEP_MS, WAIT_MS_MAX)) {
     const attempt = new CancelScope([scope]);
@@ -55,7 +54,7 @@ export async function* readCurrent(
     let extent = { end: '', start: 1 };
     let entries: Entry[] = [];
     let characters = 0;
-    const reading = readEntries(transport, { urls, reads: masterReads }, attempt, range, (end) => {
+    const reading = readEntries(transport, readNodes, attempt, range, (end) => {
       attempt.clearDeadline();
       retries.stallWarning?.suspend();
       extent = { end: end.position, start: end.start };

@@ -31,6 +31,8 @@ interface Detour {
 export type ReadPlan = Pick<HedgeOptions<unknown>, 'urls' | 'mayHedgeTo' | 'watch'>;
 
 export class ReadRouter {
+  /** The epoch that the last read has seen; 0 before the first. */
+  epoch = 0;
   readonly #urls: readonly string[];
   readonly #transport: Transport;
   readonly #signal: AbortSignal | undefined;
@@ -146,6 +148,12 @@ export class ReadRouter {
   noteAppend(url: string): void {
     this.#silence.reset(url);
     if (url === this.#preferred) this.#detour = null;
+  }
+
+  /** Makes `url` the preferred node and ends any detour, because that node has just responded. */
+  startAt(url: string): void {
+    this.#preferred = url;
+    this.noteAppend(url);
   }
 
   /** Moves reads from the node `slow` to `url`, until the preferred node responds again. */

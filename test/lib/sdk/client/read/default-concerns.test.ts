@@ -7,6 +7,7 @@ import {
   clientOf,
   collected,
   disableHedging,
+  disableMasterSearch,
   fakeNode,
   type Handler,
   inTurn,
@@ -96,6 +97,7 @@ describe('a default read', () => {
   };
   for (const [outcome, respond] of Object.entries(OUTCOMES)) {
     it(`skips a fixed master's secondary after ${outcome} from the master`, async (t) => {
+      disableMasterSearch(t);
       disableHedging(t);
       const secondary = await fakeNode(t, rejectWith(400, 'bad-request'));
       const master = await fakeNode(t, respond);

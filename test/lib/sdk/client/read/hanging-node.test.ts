@@ -6,6 +6,7 @@ import { FaultyProxy } from '../../../../../harness/chaos/clusters/proxy.ts';
 import {
   clientOf,
   collected,
+  disableMasterSearch,
   fakeNode,
   json,
   RecordedTail,
@@ -115,8 +116,8 @@ describe('when the first node hangs', { concurrency: true }, () => {
     const next = await fakeNode(t, (res) => json(res, 200, ['a'], POSITION));
     const hanging = await hangingNode(t);
     await clientWithoutTimeouts([hanging, next]).read({ waitMs: 200_000 });
-    assert.equal(hanging.seen[0]?.headers.prefer, 'wait=100');
-    assert.match(`${next.seen[0]?.headers.prefer}`, /^wait=(1[4-9]\d|200)$/);
+    assert.equal(hanging.seen.at(-1)?.headers.prefer, 'wait=100');
+    assert.match(`${next.seen.at(-1)?.headers.prefer}`, /^wait=(1[4-9]\d|200)$/);
   });
 });
 
@@ -135,7 +136,7 @@ describe('an open tail', { concurrency: true }, () => {
 
   it('leaves a node that a read has found unresponsive', async (t) => {
     const { master, client, tail } = await stalledTail(t);
-    await client.read();
+    await client.read({ minSeq: 2 });
     await clientOf([master]).append('c');
     assert.deepEqual((await tail.until(3)).seqs, [1, 2, 3]);
   });
@@ -186,7 +187,7 @@ describe('a node that is only slow', { concurrency: true }, () => {
   it('fails with the error that a read without hedging would return', async (t) => {
     const [slow, last] = [await hangingNode(t), await hangingNode(t)];
     const rejecting = await fakeNode(t, rejectWith(401, 'unauthorized'));
-    const reading = clientWithoutTimeouts([slow, rejecting, last]).read();
+    const reading = clientWithoutTimeouts([slow, rejecting, last]).read({ minSeq: 1 });
     await waitFor('the last hedge', () => last.open.size === 1 && slow.open.size === 1);
     for (const res of slow.open) res.destroy();
     await assert.rejects(reading, { problem: 'unauthorized' });
@@ -214,6 +215,7 @@ describe('a node that is only slow', { concurrency: true }, () => {
 });
 
 it('a read is not hedged while its body downloads', async (t) => {
+  disableMasterSearch(t);
   const { mock } = t.mock.method(globalThis, 'fetch', async () => {
     const body = new ReadableStream(
       {

@@ -6,6 +6,7 @@ import {
   clientOf,
   collected,
   disableHedging,
+  disableMasterSearch,
   type FakeNode,
   fakeNode,
   type Handler,
@@ -54,6 +55,7 @@ const unconfirmed = rejectWith(503, 'not-linearizable', {}, { 'retry-after': '60
 const unsupported = rejectWith(400, 'bad-request');
 
 function nodesOf(t: TestContext, ...handlers: Handler[]) {
+  disableMasterSearch(t);
   return Promise.all(handlers.map((respond) => fakeNode(t, respond)));
 }
 

@@ -9,6 +9,7 @@ import {
   clientOf,
   collected,
   disableHedging,
+  disableMasterSearch,
   type FakeNode,
   fakeNode,
   json,
@@ -45,6 +46,7 @@ const events = (res: ServerResponse) => begin(res, 'text/event-stream');
 
 describe('readAll()', () => {
   it('resumes an interrupted response at a node that has reached the original end', async (t) => {
+    disableMasterSearch(t);
     disableHedging(t);
     const first = await fakeNode(t, (res) => {
       lines(res, 4).write(line(1) + line(2) + line(3).slice(0, 9), () => res.destroy());
