@@ -44,7 +44,7 @@ def time_read(_caller: int) -> float:
 
 
 def time_decision(caller: int) -> float:
-    wallet, charges = wallets.pop(caller, None) or (f"wallet:{uuid.uuid4()}", 0)
+    wallet, charges = wallets.pop(caller, (f"wallet:{uuid.uuid4()}", 0))
 
     def charge(history: list[Entry]) -> Result:
         if len(history) != charges:

@@ -6,6 +6,7 @@ import type { Feature, Session } from '../features/feature.ts';
 import { CLIENT_FEATURES } from '../features/javascript.ts';
 import { startPostgresFeatures } from '../features/postgres.ts';
 import { PYTHON_FEATURES } from '../features/python.ts';
+import { listSecondaryFeatures } from '../features/secondary.ts';
 import { STREAM_FEATURE } from '../features/stream.ts';
 import { CALLER_COUNTS, COLUMNS, createRow } from '../features/table.ts';
 import { WALLET_FEATURES } from '../features/wallets.ts';
@@ -46,9 +47,10 @@ async function listFeatures(peers: Context['peers']): Promise<Feature[]> {
   const hasPython = findPythonVersion() !== undefined;
   if (!hasPython)
     console.log(`skipping Python: cannot run ${settings.python}; set PYTHON to an interpreter`);
+  const javascript = [...CLIENT_FEATURES, ...WALLET_FEATURES];
   return [
-    ...CLIENT_FEATURES,
-    ...WALLET_FEATURES,
+    ...javascript,
+    ...listSecondaryFeatures(javascript),
     ...(peers.has('postgres') ? await startPostgresFeatures() : []),
     STREAM_FEATURE,
     ...(peers.has('etcd') ? [ETCD_FEATURE] : []),
