@@ -161,7 +161,11 @@ export const ELECTION_BUGS: Bugs = {
     'a heartbeat response confirms heartbeats that were sent later': {
       text: 'heartbeatId: this.#heartbeatId,',
       replacement: 'heartbeatId: this.#heartbeatId + 9,',
-      breaks: ['member-change-safety', 'check-quorum'],
+      breaks: ['member-change-safety'],
+      test: [
+        'server/core/membership-changes.test.ts',
+        'adds a member, and succeeds once a majority has the new list',
+      ],
     },
   },
   'server/core/concerns/read-index.ts': {
