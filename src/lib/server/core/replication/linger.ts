@@ -38,7 +38,7 @@ const READER_LINGER_MS_MAX = 1000;
  *
  * @param readers the number of read replicas if the frame is for one, otherwise 0; together they
  *   get no more frames than one member
- * @param inFlight the number of unacknowledged frames
+ * @param inFlight the number of unacknowledged frames that have entries
  * @param isSpare called only if the result depends on it, because it compares all members
  */
 export function lingerMs(
