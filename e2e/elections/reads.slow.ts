@@ -7,6 +7,7 @@ import { describe, it } from 'node:test';
 import { append, assertStatus, mustAppend, request } from '../../harness/support/http/client.ts';
 import { type Member, startElected } from '../../harness/support/nodes/local.ts';
 import { processes } from '../../harness/support/nodes/processes.ts';
+import { SHORT_ELECTION_TIMEOUT } from '../../harness/support/nodes/timeouts.ts';
 
 function read({ url }: Member, headers: Record<string, string> = {}) {
   return request(`${url}/messages?readConcern=linearizable`, { headers });
@@ -54,6 +55,15 @@ describe('a linearizable read', () => {
     const woken = await read(master, { prefer: 'wait=5' });
     if (woken.status === 200) assert.deepEqual(woken.body, ['one', 'two']);
     else assert.deepEqual([woken.status, woken.body.type], [503, '/problems/not-linearizable']);
+  });
+
+  it('that began while the master hung succeeds under the next master, on both members', async (t) => {
+    const [members, master] = await processes.startElected(t, SHORT_ELECTION_TIMEOUT);
+    await mustAppend(master, { message: 'one', w: 3 });
+    master.pause();
+    const reads = members.others(master).map((member) => read(member, { prefer: 'wait=40' }));
+    for (const { status, body } of await Promise.all(reads))
+      assert.deepEqual([status, body], [200, ['one']]);
   });
 
   it('returns 503 at a master that cannot reach a majority', async (t) => {

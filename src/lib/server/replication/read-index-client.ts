@@ -3,34 +3,65 @@
  * serves a linearizable read.
  */
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import { HttpProblem } from '../../protocol/problems.ts';
+import type { Node } from '../core/node.ts';
 import type { MasterInfo } from '../core/node-ports.ts';
 import { TIMER_MS_MAX } from '../http/limits.ts';
 import { isCount, tryParseObject } from '../wire/fields.ts';
 import { type Caller, describeFailure, requestPeer } from './peer-rpc.ts';
 
-/** The part of a node that locates the master. */
-interface MasterFinder {
-  readonly core: { masterAt(now: number): MasterInfo | null };
+/** The part of a node that locates and calls the master. */
+export interface MasterFinder {
+  readonly core: Pick<Node, 'masterAt' | 'masterSilenceMs' | 'members'>;
+  readonly caller: Caller;
   now(): number;
+  whenMasterChanges(known: MasterInfo | null, onChange: () => void): () => void;
 }
 
 /**
- * Returns the length of the master's log, after the master's leadership check. Rejects with 503
- * `not-linearizable` if no master is known, or if it does not return the length within `timeoutMs`.
+ * Returns the length of the master's log, after the master's leadership check. Returns null as soon
+ * as this node's master changes, because a master that hangs would use up `timeoutMs` although it
+ * has been replaced. Rejects with 503 `not-linearizable` if neither happens in time.
+ * @param electionWaitMs how long after its last contact with a master this node expects a new one
  */
 export async function fetchReadIndex(
   node: MasterFinder,
-  caller: Caller,
   timeoutMs: number,
-): Promise<number> {
-  const master = node.core.masterAt(node.now());
-  if (master === null) throw notLinearizable('this node knows of no master');
+  electionWaitMs: number,
+): Promise<number | null> {
+  const { core } = node;
+  const master = core.masterAt(node.now());
   // A wait of 0 means that the master must respond immediately, but the round trip still takes
   // time.
   const waitMs = Math.max(1, Math.min(TIMER_MS_MAX, Math.floor(timeoutMs)));
+  const change = new AbortController();
+  const { signal } = change;
+  const unwatch = node.whenMasterChanges(master, () => change.abort());
   try {
-    const { body } = await requestPeer(`${master.url}/read-index?waitMs=${waitMs}`, caller, waitMs);
+    if (master !== null) return await requestLength(master, node.caller, waitMs, signal);
+    const electionMs = electionWaitMs - core.masterSilenceMs(node.now());
+    // The read replica of a fixed master has no members, and never learns of a master.
+    if (core.members !== null && electionMs > 0)
+      await sleep(Math.min(waitMs, electionMs), null, { signal });
+    throw notLinearizable('this node knows of no master');
+  } catch (error) {
+    if (signal.aborted) return null;
+    throw error;
+  } finally {
+    unwatch();
+  }
+}
+
+async function requestLength(
+  master: MasterInfo,
+  caller: Caller,
+  waitMs: number,
+  signal: AbortSignal,
+): Promise<number> {
+  try {
+    const url = `${master.url}/read-index?waitMs=${waitMs}`;
+    const { body } = await requestPeer(url, caller, waitMs, { signal });
     const length = tryParseObject(body)?.length;
     if (isCount(length)) return length;
   } catch (error) {

@@ -3,8 +3,11 @@ import type http from 'node:http';
 import { describe, it, type TestContext } from 'node:test';
 import { serve } from '../../../../harness/server/replication/serve.ts';
 import { freePort } from '../../../../harness/support/nodes/port.ts';
-import { DEADLINE_MS } from '../../../../harness/support/wait.ts';
+import { NEVER_MS } from '../../../../harness/support/time.ts';
+import { DEADLINE_MS, waitFor } from '../../../../harness/support/wait.ts';
 import { fetchReadIndex } from '../../../../src/lib/server/replication/read-index-client.ts';
+
+const SILENCE_MS = 4000;
 
 /** A fake master that responds with `respond`, and records its requests. */
 async function master(t: TestContext, respond: (res: http.ServerResponse) => void) {
@@ -17,9 +20,20 @@ async function master(t: TestContext, respond: (res: http.ServerResponse) => voi
 }
 
 /** A member whose master is at this URL; null for no master. */
-function finderOf(url: string | null) {
+function finderOf(url: string | null, members: [] | null = []) {
   const master = url === null ? null : { id: 'a', url, epoch: 1 };
-  return { core: { masterAt: (now: number) => (now === 7 ? master : null) }, now: () => 7 };
+  const masterAt = (now: number) => (now === 7 ? master : null);
+  const watchers = new Set<() => void>();
+  return {
+    core: { masterAt, masterSilenceMs: () => SILENCE_MS, members },
+    caller: { token: null },
+    now: () => 7,
+    watchers,
+    whenMasterChanges(_known: unknown, onChange: () => void) {
+      watchers.add(onChange);
+      return () => watchers.delete(onChange);
+    },
+  };
 }
 
 const notLinearizable = (message: RegExp) => ({ problem: 'not-linearizable', message });
@@ -28,7 +42,10 @@ describe('fetchReadIndex', () => {
   it("returns the master's length, and clamps waitMs to the timer limit", async (t) => {
     const { requests, finder } = await master(t, (res) => res.end('{"length":42,"epoch":3}'));
     for (const timeoutMs of [60_000.7, 2 ** 31, 1e18]) {
-      assert.equal(await fetchReadIndex(finder, { token: 'sesame' }, timeoutMs), 42);
+      assert.equal(
+        await fetchReadIndex({ ...finder, caller: { token: 'sesame' } }, timeoutMs, 0),
+        42,
+      );
     }
     const longest = '/read-index?waitMs=2147483647';
     const urls = requests.map(({ url }) => url);
@@ -39,7 +56,7 @@ describe('fetchReadIndex', () => {
   it('sends waitMs=1 for a timeout of 0', async (t) => {
     const { requests, finder } = await master(t, (res) => res.end('{"length":0}'));
     // The response may arrive too late; only the request matters here.
-    await fetchReadIndex(finder, { token: null }, 0).catch(() => {});
+    await fetchReadIndex(finder, 0, 0).catch(() => {});
     const { url, headers } = requests[0] ?? {};
     assert.deepEqual(
       [url ?? '/read-index?waitMs=1', headers?.authorization],
@@ -47,17 +64,44 @@ describe('fetchReadIndex', () => {
     );
   });
 
-  it('rejects if no master is known', async () => {
-    const expected = notLinearizable(/^this node knows of no master$/);
-    await assert.rejects(fetchReadIndex(finderOf(null), { token: null }, 1000), expected);
+  it('aborts its request and returns null when the master changes', async (t) => {
+    const { requests, finder } = await master(t, () => {});
+    const fetching = fetchReadIndex(finder, NEVER_MS, 0);
+    await waitFor('the request', () => requests.length === 1);
+    for (const onChange of finder.watchers) onChange();
+    assert.equal(await fetching, null);
+    assert.equal(finder.watchers.size, 0);
+    await waitFor('the end of the request', () => requests[0]?.socket.destroyed === true);
   });
+
+  it('waits for an election, and returns null when it has a master', async () => {
+    const finder = finderOf(null);
+    const fetching = fetchReadIndex(finder, NEVER_MS, NEVER_MS);
+    await new Promise(setImmediate);
+    for (const onChange of finder.watchers) onChange();
+    assert.equal(await fetching, null);
+  });
+
+  const withoutMaster: [when: string, members: [] | null, timeoutMs: number, electionMs: number][] =
+    [
+      ['at its timeout', [], 20, NEVER_MS],
+      ['when the election is overdue', [], NEVER_MS, SILENCE_MS + 20],
+      ['at once after a long time without contact', [], NEVER_MS, SILENCE_MS],
+      ['at once on the read replica of a fixed master', null, NEVER_MS, NEVER_MS],
+    ];
+  for (const [when, members, timeoutMs, electionMs] of withoutMaster) {
+    it(`rejects ${when} if no master is known`, async () => {
+      const fetching = fetchReadIndex(finderOf(null, members), timeoutMs, electionMs);
+      await assert.rejects(fetching, notLinearizable(/^this node knows of no master$/));
+    });
+  }
 
   const lengths = ['{"length":-1}', '{"length":"1"}', '{"length":1.5}'];
   for (const text of ['{}', '[]', 'null', '', '<', ...lengths]) {
     it(`rejects if the master returns ${text || 'an empty body'}`, async (t) => {
       const { finder } = await master(t, (res) => res.end(text));
       const expected = notLinearizable(/^the master, a, sent an invalid response$/);
-      await assert.rejects(fetchReadIndex(finder, { token: null }, DEADLINE_MS), expected);
+      await assert.rejects(fetchReadIndex(finder, DEADLINE_MS, 0), expected);
     });
   }
 
@@ -76,7 +120,7 @@ describe('fetchReadIndex', () => {
       const expected = notLinearizable(
         new RegExp(`^the master, a, has not confirmed the read: ${reason}`),
       );
-      await assert.rejects(fetchReadIndex(finderOf(url), { token: null }, timeoutMs), expected);
+      await assert.rejects(fetchReadIndex(finderOf(url), timeoutMs, 0), expected);
     }
   });
 });

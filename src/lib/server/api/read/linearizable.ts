@@ -21,10 +21,10 @@ import { toHttpProblem } from '../../http/rejections.ts';
 import { type NodePort, requireMaster } from '../ports.ts';
 
 /**
- * Fetches the read index: the length of the master's log, after a leadership check. Rejects with an
- * `HttpProblem` if no master returns it within `timeoutMs`.
+ * Fetches the read index: the length of the master's log, after a leadership check; null if the master
+ * changes or the node stops first. Rejects with an `HttpProblem` if no master returns it within `timeoutMs`.
  */
-export type MasterLength = (timeoutMs: number) => Promise<number>;
+export type MasterLength = (timeoutMs: number) => Promise<number | null>;
 
 /** How long a request waits, and its `Preference-Applied` header. */
 interface PreferredWait {
@@ -51,15 +51,17 @@ export async function getReadIndex(
   context: RequestContext,
 ): Promise<PreferredWait & { readonly length: number }> {
   const wait = parseReadWait(port, context);
-  if (port.core.role === 'master') {
-    return { length: await confirmReadIndex(port, wait.deadline, context), ...wait };
+  while (port.core.role !== 'master') {
+    if (masterLength === null) {
+      const detail =
+        "a secondary cannot serve 'readConcern=linearizable': send this read to the master";
+      throw new HttpProblem('bad-request', detail);
+    }
+    const length = await masterLength(wait.deadline - port.now());
+    if (length !== null) return { length, ...wait };
+    if (port.stopping.aborted) throw new HttpProblem('shutting-down', 'this node is stopping');
   }
-  if (masterLength === null) {
-    const detail =
-      "a secondary cannot serve 'readConcern=linearizable': send this read to the master";
-    throw new HttpProblem('bad-request', detail);
-  }
-  return { length: await masterLength(wait.waitMs), ...wait };
+  return { length: await confirmReadIndex(port, wait.deadline, context), ...wait };
 }
 
 /**

@@ -19,6 +19,7 @@ class FakePort {
   confirmation: ConfirmEnd | Rejection = 'confirmed';
   /** How many more messages each wait commits, and how that wait ends. */
   committing: readonly [count: number, end: ReadEnd] = [1, 'acked'];
+  stopping = new AbortController().signal;
   #now = 100;
 
   constructor() {
@@ -99,6 +100,36 @@ describe('readConcern=linearizable on the master', () => {
     const body = await assertStatus('503 not-linearizable', call(LIST));
     assert.match(body.detail, /commit index is 4, and has not reached the read index 5 yet$/);
     port.committing = [0, 'stopping'];
+    await assertStatus('503 shutting-down', call(LIST));
+  });
+});
+
+describe('readConcern=linearizable on a member whose master changes', () => {
+  async function serveMember(t: TestContext, onFetch: (port: FakePort) => number | null) {
+    const port = new FakePort();
+    port.core.role = 'secondary';
+    return serveRoutes(t, port, async () => onFetch(port));
+  }
+
+  it('fetches the read index again', async (t) => {
+    const lengths = [null, 3];
+    const call = await serveMember(t, () => lengths.shift() ?? null);
+    assert.deepEqual((await call(LIST)).body, ['A', 'B', 'C']);
+  });
+
+  it('is confirmed by the member itself once that is the master', async (t) => {
+    const call = await serveMember(t, (port) => {
+      port.core.role = 'master';
+      return null;
+    });
+    assert.deepEqual((await call(LIST)).body, ['A', 'B', 'C', 'D', 'E']);
+  });
+
+  it('gets 503 if the member stops', async (t) => {
+    const call = await serveMember(t, (port) => {
+      port.stopping = AbortSignal.abort();
+      return null;
+    });
     await assertStatus('503 shutting-down', call(LIST));
   });
 });
