@@ -113,7 +113,7 @@ for query in "last=1&readConcern=local", "last=1&readConcern=majority":
     const next = await fakeNode(t, (res) => json(res, 200, []));
     const query = 'readConcern=linearizable&minSeq=7';
     await python(t, [failing, next], `Log(*nodes).read("${query}")`).succeeded();
-    assert.equal(next.seen[0]?.url, `/messages?${query}`);
+    assert.equal(next.seen.at(-1)?.url, `/messages?${query}`);
   });
 
   it('continue in a tail from their position, which is reset in another log', async (t) => {

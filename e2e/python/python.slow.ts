@@ -449,7 +449,7 @@ for entry in log.follow():
     const run = python(
       t,
       [hanging, master],
-      'print(Log(*nodes).read("readConcern=local"), Log(*nodes).read(), next(Log(*nodes).follow())["seq"])',
+      'print(Log(*nodes).read("readConcern=local"), Log(*nodes).read("minSeq=1"), next(Log(*nodes).follow())["seq"])',
     );
     assert.equal(await run.succeeded(), "['a'] ['a'] 1\n");
     // The timeout of a request is 1 s more than its wait.

@@ -4,6 +4,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { python, skip } from '../../harness/python/support.ts';
 import { startFakeMembers } from '../../harness/sdk/client/fake-members.ts';
 import { fakeNode, json, rejectWith } from '../../harness/sdk/client/support.ts';
+import { startRecovered } from '../../harness/support/nodes/local.ts';
 
 /** The search does not give up on a slow machine. */
 const SETUP = `
@@ -21,6 +22,12 @@ describe('a linearizable Python read', { skip, concurrency: 2 }, () => {
     const { nodes, readsAt } = await startFakeMembers(t);
     await run(t, nodes, 'log.read(); log.read("readConcern=local"); log.read()');
     assert.deepEqual(readsAt, ['c', 'a', 'c']);
+  });
+
+  it('starts at a fixed master', async (t) => {
+    const secondary = await fakeNode(t, rejectWith(400, 'bad-request'));
+    await run(t, [secondary, await startRecovered(t, [])], 'log.read()');
+    assert.deepEqual(new Set(secondary.seen.map(({ url }) => url)), new Set(['/health']));
   });
 
   it('follows a new master after one read at the former one', async (t) => {
