@@ -76,8 +76,8 @@ describe('examples/minimal', () => {
   const files = readdirSync(`${ROOT}examples/minimal`).filter((file) => file.endsWith('.ts'));
   const code = files.map((file) => textOf(`examples/minimal/${file}`)).join('');
 
-  it('has about 350 lines, as the pages state', () => {
-    assert.equal(Math.round(code.split('\n').length / 50) * 50, 350);
+  it('has about 370 lines, as the pages state', () => {
+    assert.equal(Math.round(code.split('\n').length / 10) * 10, 370);
   });
 
   it('imports only Node and its own files', () => {
