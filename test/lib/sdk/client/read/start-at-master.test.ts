@@ -17,6 +17,7 @@ const READS: Record<string, (client: ReplicatedLogClient) => Promise<unknown>> =
   readAll: (client) => collected(client.readAll()),
   readCurrent: (client) => collected(client.readCurrent({ tags: ['x'] })),
   get: (client) => client.get(1),
+  decide: (client) => client.decide({ tags: ['x'], readConcern: 'linearizable' }, () => null),
 };
 
 /** Neither the search nor a read gives up on a slow machine. */
