@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { RESULT_PAGES } from '../../bench/report/pages.ts';
 import { examplesOf } from '../../harness/manual/examples.ts';
 import { isRunnable } from '../../harness/manual/page-runner.ts';
 import { PAGES, rowsUnder, textOf } from '../../harness/manual/pages.ts';
@@ -157,11 +158,15 @@ describe('docs/tutorial.md', () => {
 });
 
 describe('README.md', () => {
-  it('quotes the same figures as docs/internals/benchmark.md', () => {
-    const measured = textOf('docs/internals/benchmark.md').split('\n');
+  it("quotes the figures of the benchmark, with ours and the peer's from one table", () => {
+    const tables = RESULT_PAGES.flatMap((page) => textOf(page).split('\n\n'));
     const rows = rowsUnder('README.md', 'Performance');
     assert(rows.length > 0);
-    for (const row of rows) assert(measured.includes(`| ${row.join(' | ')} |`), row[0]);
+    for (const [name, ours, , theirs] of rows) {
+      const hasBoth = (table: string) =>
+        [ours, theirs].every((cell) => table.includes(`| ${cell} |`));
+      assert(tables.some(hasBoth), name);
+    }
   });
 
   it('shows only steps that the self-check has', () => {
