@@ -143,7 +143,7 @@ export const RECOVERY_BUGS: Bugs = {
     'a fetch that never started counts as finished if the local log is long enough': {
       text: 'if (this.#isCompared && this.#replica.log.length >= source.length) this.#fetchNext();',
       replacement: 'if (this.#replica.log.length >= source.length) this.#fetchNext();',
-      breaks: ['fetched-log-verified'],
+      breaks: ['fetched-log-verified', 'no-data-loss'],
     },
     'a recovered master writes no epoch start marker': {
       text: 'this.#replica.beginEpoch(prepare) &&',
