@@ -22,6 +22,8 @@ export interface Receipt {
   readonly at: number;
   /** For a bulk request: when the client knew that every append had its seq. */
   readonly takenAt?: number | undefined;
+  /** False if the node that received the request is known to be the master. */
+  readonly mayBeForwarded?: boolean;
   /** The master. `incarnation` refers to the node that received the request. */
   readonly node: string;
   readonly incarnation: number;

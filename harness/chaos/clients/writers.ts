@@ -189,7 +189,8 @@ function parseReceipt({ status, body, ...origin }: AttemptResult, at: number): R
   const { incarnation, takenAt } = origin;
   // The request may have been forwarded. The master is first in `acked`.
   const [node = origin.node] = acked;
-  return { status, seq, epoch, count, acked, pending, at, takenAt, node, incarnation };
+  const route = { node, incarnation, mayBeForwarded: acked[0] !== origin.node };
+  return { status, seq, epoch, count, acked, pending, at, takenAt, ...route };
 }
 
 /**

@@ -55,15 +55,21 @@ function findEpochsSeenAt({ appends }: History): Map<number, number> {
 /** If an append returned before another was sent, it comes first in the log. */
 export function reorders(history: History, seqOf: ReadonlyMap<string, number>): Finding[] {
   const epochsSeenAt = findEpochsSeenAt(history);
-  const responses = history.appends.flatMap(({ texts, receipts }) => {
+  const responses = history.appends.flatMap(({ texts, receipts, firstSentAt }) => {
     const seq = seqOf.get(texts[0] as string);
     // An entry that was lost before its acknowledgement may get the same seq again in a later epoch.
     const last = receipts.findLast((receipt) => receipt.seq === seq);
     const first = receipts.find((receipt) => receipt.seq === seq && receipt.epoch === last?.epoch);
     if (first === undefined) return [];
     const { takenAt = first.at } = first;
-    // After the headers of a bulk response, a forwarding member may append again at the next master.
-    const at = takenAt >= (epochsSeenAt.get(first.epoch) as number) ? takenAt : first.at;
+    // After the headers of a bulk response, a forwarding member may resend the append: to the next
+    // master, or to the same one if an outage has failed an attempt.
+    const isNextMaster = takenAt < (epochsSeenAt.get(first.epoch) as number);
+    const mayHaveFailed =
+      history.master === null &&
+      first.mayBeForwarded &&
+      history.outages.some(({ from, to }) => from <= first.at && to >= firstSentAt);
+    const at = isNextMaster || mayHaveFailed ? first.at : takenAt;
     return [{ seq: first.seq, at, what: `${brief(texts[0])} got its seq` }];
   });
   return contradictions('reorder', responses, collectSends(history, seqOf));

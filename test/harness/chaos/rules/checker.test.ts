@@ -264,6 +264,21 @@ const BAD: Cases = {
       .respond('a', 2, ALL, { takenAt: 22 })
       .respond('b', 1)
       .final('b', 'a'),
+  'reorder: a later append precedes one of a forwarded bulk request, without an outage': (s) =>
+    s
+      .sent('a')
+      .sent('b', { firstSentAt: 25 })
+      .respond('a', 2, ALL, { takenAt: 22, mayBeForwarded: true })
+      .respond('b', 1)
+      .final('b', 'a'),
+  'reorder: a later append precedes one of a bulk request to the master, during an outage': (s) =>
+    s
+      .sent('a')
+      .sent('b', { firstSentAt: 25 })
+      .outage('s1')
+      .respond('a', 2, ALL, { takenAt: 22 })
+      .respond('b', 1)
+      .final('b', 'a'),
   'unfinished append: an append is still pending at the end': (s) => s.sent('a').final('a'),
   'no convergence: a node is missing an entry': (s) => s.append('a', 1).final('a').finalOf('s2'),
   'no convergence: a node has a different message': (s) =>
@@ -466,6 +481,14 @@ checkCases(
         .sent('b', { firstSentAt: 25 })
         .respond('b', 1)
         .respond('a', 2, ALL, { takenAt: 22, node: 's2', epoch: 2 })
+        .final('b', 'a'),
+    'a forwarded bulk append that an outage delays until after the headers were sent': (s) =>
+      s
+        .sent('a')
+        .sent('b', { firstSentAt: 25 })
+        .outage('s1')
+        .respond('b', 1)
+        .respond('a', 2, ALL, { takenAt: 22, mayBeForwarded: true })
         .final('b', 'a'),
     'a new master that returns 200 for an append of the previous master': (s) =>
       s.append('a', 1).append('b', 2, ALL, { node: 's2', status: 200 }).final('a', 'b'),
