@@ -16,22 +16,23 @@ import { newDirectory } from '../../harness/support/directory.ts';
 const V0_2_0 = 'e3692d6';
 const V0_3_0 = 'f08605e8';
 const V0_11_0 = '8d2f9aac';
+const V0_12_0 = '232046a9';
 
 /** The commits that have a fixture, by scenario. `npm run fixtures` writes the missing ones. */
 // biome-ignore format: one row for each scenario
 export const FIXTURES = {
   fixed: [
     'ffd9321', 'f7bdb7e', '70c6cdc', '628d6e2', V0_2_0, '35bc2356', '27ad72c8', V0_3_0, 'c435f7b3', '0a301b3e',
-    '824fb6ed', '15898f0b', '354bbfe3', '4d313e20', '37f6604b', '69595dcc', 'cca0357b', V0_11_0,
+    '824fb6ed', '15898f0b', '354bbfe3', '4d313e20', '37f6604b', '69595dcc', 'cca0357b', V0_11_0, V0_12_0,
   ],
-  elected: ['c83d3bf', '70c6cdc', 'd255804', '6efd741', '619f9a8', V0_2_0, '54d685af', '19be1b23', V0_11_0],
-  rare: ['c435f7b3', '3073b719', '0a301b3e', V0_11_0],
+  elected: ['c83d3bf', '70c6cdc', 'd255804', '6efd741', '619f9a8', V0_2_0, '54d685af', '19be1b23', V0_11_0, V0_12_0],
+  rare: ['c435f7b3', '3073b719', '0a301b3e', V0_11_0, V0_12_0],
   keys: [V0_3_0],
-  backup: ['1d1aace9', V0_11_0, 'b4df67c3'],
-  restore: ['93977759', V0_11_0],
-  outbox: ['f212ee3e', V0_11_0],
-  commands: ['23b222cc', V0_11_0],
-  'read-model': ['3e8f631c', V0_11_0],
+  backup: ['1d1aace9', V0_11_0, 'b4df67c3', V0_12_0],
+  restore: ['93977759', V0_11_0, V0_12_0],
+  outbox: ['f212ee3e', V0_11_0, V0_12_0],
+  commands: ['23b222cc', V0_11_0, V0_12_0],
+  'read-model': ['3e8f631c', V0_11_0, V0_12_0],
 } as const;
 
 export type Scenario = keyof typeof FIXTURES;

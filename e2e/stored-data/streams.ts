@@ -20,6 +20,8 @@ const PRODUCER = {
   'producer-seq': '0',
 };
 const HEADERS = ['content-type', 'stream-next-offset', 'stream-closed', 'stream-ttl'];
+/** The first commit whose gateway writes all commands in its newest format. */
+const WRITES_ONLY_NEWEST_FORMAT = '6a0b4ba9';
 /** The same streams are written twice: into a snapshot, and as commands after it. */
 const FOLDERS = ['/in-snapshot', '/after-snapshot'] as const;
 
@@ -93,7 +95,8 @@ export async function writeStreams(
   if (build.supports('streams/4'))
     await stopGateway(await startOldGateway(build, nodes, '--renew-lifetimes'));
   const log = await messages(nodes[0]);
-  assert(!isFormat3 || log.some((message) => message.startsWith('streams/3 ')));
+  const writesFormat3 = isFormat3 && !build.contains(WRITES_ONLY_NEWEST_FORMAT);
+  assert(!writesFormat3 || log.some((message) => message.startsWith('streams/3 ')));
   return stored;
 }
 

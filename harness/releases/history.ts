@@ -3,16 +3,14 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import type { TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { createOnce } from '../support/create-once.ts';
-import { newDirectory } from '../support/directory.ts';
 
 /** The sources and bundles of each commit, shared by all test processes. */
 const CACHE = fileURLToPath(new URL('../../node_modules/.cache/releases', import.meta.url));
 
-/** The commit of 0.11.0, the one release that `e2e/compatibility/` compares the current code with. */
-export const BASELINE = '8d2f9aac';
+/** The commit of 0.12.0, the one release that `e2e/compatibility/` compares the current code with. */
+export const BASELINE = '232046a9';
 
 /** The commit of 0.7.0, the newest release whose nodes are rejected. */
 export const TOO_OLD = '12dad72e';
@@ -37,13 +35,7 @@ export function releasedPaths(commit: string, suffix: string): string[] {
   return paths.filter((path) => path.endsWith(suffix));
 }
 
-/** Extracts these paths of a commit into a folder that is removed after the test. */
-export function releasedFolder(t: TestContext, commit: string, ...paths: string[]): string {
-  const folder = newDirectory(t);
-  extract(commit, paths, folder);
-  return folder;
-}
-
+/** Extracts these paths of a commit into a folder. */
 export function extract(commit: string, paths: readonly string[], folder: string): void {
   fs.mkdirSync(folder, { recursive: true });
   const args = ['archive', commit, ...paths];

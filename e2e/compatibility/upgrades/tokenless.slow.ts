@@ -1,6 +1,6 @@
-/** The changelog's steps for a baseline cluster that listens on every address without tokens, and has its log in memory. */
+/** The manual's steps that add tokens to a baseline cluster, which listens on every address and has its log in memory. */
 import assert from 'node:assert/strict';
-import { describe, it, type TestContext } from 'node:test';
+import { it, type TestContext } from 'node:test';
 import { BASELINE, missingHistory } from '../../../harness/releases/history.ts';
 import { mustAppend, request } from '../../../harness/support/http/client.ts';
 import { TestCluster } from '../../../harness/support/nodes/checked-cluster.ts';
@@ -16,7 +16,8 @@ const headers = { authorization: `Bearer ${TOKENS.API_TOKEN}` };
 
 async function startBaseline(t: TestContext): Promise<Members> {
   const runtime = await OldRelease.of(t, BASELINE);
-  const cluster = new TestCluster(t, { runtime, environment: { ...FAST, HOST: '0.0.0.0' } });
+  const environment = { ...FAST, HOST: '0.0.0.0', ALLOW_ANONYMOUS: true };
+  const cluster = new TestCluster(t, { runtime, environment });
   await cluster.launch(3);
   await mustAppend(await cluster.waitUntilHealthy(), { message: 'baseline', w: 'all' });
   return cluster;
@@ -39,25 +40,12 @@ async function upgrade(cluster: Members, ids: string[], environment: Environment
   }
 }
 
-describe('a rolling upgrade of a tokenless cluster in memory', {
-  concurrency: 2,
+it('a rolling upgrade of a tokenless cluster in memory adds both tokens if the master is first', {
   skip: missingHistory,
-}, () => {
-  it('halts at the first node without a step, and then continues with ALLOW_ANONYMOUS', async (t) => {
-    const cluster = await startBaseline(t);
-    const first = cluster.node('s1');
-    await first.stop();
-    assert.equal(await first.spawn({}, PROCESSES).exited(), 78);
-    assert.match(first.process.stderr, /CLUSTER_TOKEN and API_TOKEN must be set/);
-
-    await upgrade(cluster, ['s1', 's2', 'master'], { ALLOW_ANONYMOUS: true });
-  });
-
-  it('adds both tokens if the master is first', async (t) => {
-    const cluster = await startBaseline(t);
-    await upgrade(cluster, ['master', 's1', 's2'], TOKENS);
-    for (const { url } of cluster.nodes) {
-      assert.equal((await request(`${url}/messages`)).status, 401);
-    }
-  });
+}, async (t) => {
+  const cluster = await startBaseline(t);
+  await upgrade(cluster, ['master', 's1', 's2'], { ...TOKENS, ALLOW_ANONYMOUS: false });
+  for (const { url } of cluster.nodes) {
+    assert.equal((await request(`${url}/messages`)).status, 401);
+  }
 });

@@ -74,7 +74,7 @@ it('resolves every spelling of a path, and keeps streams that are stored under a
   assert.equal(machine.resolve('/%7e'), '/~');
 });
 
-it('writes format 4, the newest that a gateway of 0.11.0 reads', () => {
+it('writes format 4, the newest that a gateway of 0.12.0 reads', () => {
   const writes = [{ command: create('/a'), data: NO_DATA }];
   assert.match(`${encode({ id: '', known: 0, writes })}`, /^streams\/4 /);
 });
