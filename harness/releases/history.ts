@@ -12,8 +12,8 @@ const CACHE = fileURLToPath(new URL('../../node_modules/.cache/releases', import
 /** The commit of 0.12.0, the one release that `e2e/compatibility/` compares the current code with. */
 export const BASELINE = '232046a9';
 
-/** The commit of 0.7.0, the newest release whose nodes are rejected. */
-export const TOO_OLD = '12dad72e';
+/** The commit of 0.11.0, the newest release whose nodes are rejected. */
+export const TOO_OLD = '8d2f9aac';
 
 /** The reason to skip tests that need these commits, or false. A shallow clone loses the older one first. */
 export const missingHistory =

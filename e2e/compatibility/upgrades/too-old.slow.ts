@@ -1,4 +1,4 @@
-/** Nodes of 0.7.0 and current nodes reject each other, so that neither misreads the other's data. */
+/** Nodes of 0.11.0 and current nodes reject each other, so that neither misreads the other's data. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { missingHistory, TOO_OLD } from '../../../harness/releases/history.ts';
@@ -41,7 +41,7 @@ async function checkRejectedSecondary(
   assert.deepEqual(await messages(rejected), []);
 }
 
-describe('a node of 0.7.0', { skip: missingHistory }, () => {
+describe('a node of 0.11.0', { skip: missingHistory }, () => {
   it('gets no entries from a current master, whose /health says why', async (t) => {
     await checkRejectedSecondary(t, PROCESSES, await OldRelease.of(t, TOO_OLD));
   });

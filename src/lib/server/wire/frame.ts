@@ -56,7 +56,6 @@ export function encodeFrame(
   traces: readonly (readonly [seq: number, parent: string])[] = [],
 ): Uint8Array[] {
   const { logId, epoch, writer, bootId, completeFrom, committed, epochs, part, from, to } = frame;
-  const tags = listTagChanges(frame);
   // `JSON.stringify` omits undefined fields.
   const head = JSON.stringify({
     logId,
@@ -66,12 +65,11 @@ export function encodeFrame(
     completeFrom,
     committed,
     ...startJson(frame.log),
-    // A frame with tags has `taggedFrom` instead of `from`. 0.11.0 requires that form.
-    from: tags.length === 0 ? from : undefined,
-    taggedFrom: tags.length === 0 ? undefined : from,
+    from,
     ...(epochs === null ? {} : epochsJson(epochs, part)),
     trimmedTime: (epochs !== null && frame.log.trimmedTime) || undefined,
   }).slice(0, -1);
+  const tags = listTagChanges(frame);
   const members =
     bySeq('traces', traces) + bySeq('times', listTimeChanges(frame)) + bySeq('tags', tags);
   const keys = encodeKeys(frame.keys, from, to);
@@ -230,6 +228,7 @@ function validateFrame(
   packed: PackedMessages | null,
   foundKeys?: EntryKeys,
 ): Frame {
+  // A master of 0.12.0 sends `taggedFrom` instead of `from` in a frame with tags.
   const { logId, epoch, writer, from = fields.taggedFrom, keys, traces, start = 1 } = fields;
   if (!isPeerName(logId))
     throw badRequest("a frame's 'logId' must be a string of 1 to 255 characters");

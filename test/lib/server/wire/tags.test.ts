@@ -128,20 +128,26 @@ describe('a frame', () => {
     return Buffer.concat(encodeFrame({ ...frame, log, from, to }));
   };
 
-  it('has equal tags of consecutive entries once, and `taggedFrom` instead of `from`', () => {
-    const { from, taggedFrom, tags } = JSON.parse(`${lineOf(1, 5)}`);
-    assert.deepEqual([from, taggedFrom, tags], [undefined, 1, { 2: 'a,é', 4: '', 5: 'b' }]);
+  it('has equal tags of consecutive entries once', () => {
+    const { from, tags } = JSON.parse(`${lineOf(1, 5)}`);
+    assert.deepEqual([from, tags], [1, { 2: 'a,é', 4: '', 5: 'b' }]);
     const frame = readFrame(lineOf(3, 5));
     assert.deepEqual([frame.from, frame.messages.tags], [3, ['a,é', '', 'b']]);
   });
 
-  it('without tags has `from`', () => {
-    const { from, taggedFrom, tags } = JSON.parse(`${lineOf(4, 4)}`);
-    assert.deepEqual([from, taggedFrom, tags], [4, undefined, undefined]);
+  it('has no `tags` if its entries have none', () => {
+    const { from, tags } = JSON.parse(`${lineOf(4, 4)}`);
+    assert.deepEqual([from, tags], [4, undefined]);
+  });
+
+  it('may have `taggedFrom` instead of `from`, as 0.12.0 sends it', () => {
+    const line = `${lineOf(3, 5)}`.replace('"from":', '"taggedFrom":');
+    const frame = readFrame(Buffer.from(line));
+    assert.deepEqual([frame.from, frame.messages.tags], [3, ['a,é', '', 'b']]);
   });
 
   itRejects(
-    (tags: unknown) => parseFrame({ logId: 'L', epoch: 1, taggedFrom: 2, messages: ['m'], tags }),
+    (tags: unknown) => parseFrame({ logId: 'L', epoch: 1, from: 2, messages: ['m'], tags }),
     'bad-request',
     [[/a frame's 'tags' must map/, { 1: 'a' }, { 3: 'a' }, { x: 'a' }, { 2: ['a'] }, { 2: 'a"' }]],
   );
