@@ -1,5 +1,5 @@
 /**
- * The names that a program finds at run time still exist: those of `examples/log.py` with their
+ * The names that a program finds at run time still exist: those of the Python package with their
  * signatures, and the exports of each entry point with their members. `types.slow.ts` sees only
  * declarations.
  */
@@ -8,9 +8,9 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { ROOT, textOf } from '../../harness/manual/pages.ts';
+import { ROOT } from '../../harness/manual/pages.ts';
 import { PYTHON, skip } from '../../harness/python/support.ts';
-import { BASELINE, missingHistory, releasedText } from '../../harness/releases/history.ts';
+import { BASELINE, extract, missingHistory } from '../../harness/releases/history.ts';
 import { importLibraries, type Libraries } from '../../harness/releases/libraries.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
 import * as client from '../../src/client.ts';
@@ -19,18 +19,20 @@ import * as postgres from '../../src/postgres.ts';
 import * as testing from '../../src/testing.ts';
 import { assertCompatible, type Broken } from './guard.ts';
 
-const MODULE = 'examples/log.py';
+const PACKAGE = 'python/replicated_log';
 const LIBRARIES: Libraries = { client, events, postgres, testing };
 
-/** Finds what a program may use of the first Python source but not of the second. */
-function comparePython(t: TestContext, old: string, now: string): Broken[] {
-  const folder = newDirectory(t);
-  const paths = Object.entries({ old, now }).map(([name, source]) => {
-    writeFileSync(join(folder, `${name}.py`), source);
-    return join(folder, `${name}.py`);
-  });
-  const args = ['-B', join(ROOT, 'e2e/compatibility/python-names.py'), ...paths];
+/** Finds what a program may use of the Python package in the first folder but not of that in the second. */
+function comparePython(old: string, now: string): Broken[] {
+  const args = ['-B', join(ROOT, 'e2e/compatibility/python-names.py'), old, now];
   return JSON.parse(execFileSync(PYTHON, args, { encoding: 'utf8' }));
+}
+
+/** Returns the folder of a new Python package with this source. */
+function writePackage(t: TestContext, source: string): string {
+  const folder = newDirectory(t);
+  writeFileSync(join(folder, '__init__.py'), source);
+  return folder;
 }
 
 /** The kind of each export, and of each static, inherited or own member of the classes. */
@@ -70,13 +72,15 @@ describe('the public names', { skip: missingHistory }, () => {
     assertCompatible('exports', broken);
   });
 
-  it('of log.py include those of the baseline', { skip }, (t) => {
-    const broken = comparePython(t, releasedText(BASELINE, MODULE), textOf(MODULE));
+  it('of the Python package include those of the baseline', { skip }, (t) => {
+    const baseline = newDirectory(t);
+    extract(BASELINE, [PACKAGE], baseline);
+    const broken = comparePython(join(baseline, PACKAGE), join(ROOT, PACKAGE));
     assertCompatible('python', broken);
   });
 });
 
-it('the comparison of Python modules reports each kind of break', { skip }, (t) => {
+it('the comparison of Python packages reports each kind of break', { skip }, (t) => {
   const old = `
 GONE, LIMIT, HINTS = 1, 2, {"a": 1}
 class Failure(OSError): code = 0
@@ -90,7 +94,9 @@ class Log:
     def __init__(self, *nodes, added=None): pass
     def read(self, first, query, *, key=None, timeout=2): pass`;
   assert.deepEqual(
-    comparePython(t, old, now).map(({ what, how }) => `${what} ${how}`),
+    comparePython(writePackage(t, old), writePackage(t, now)).map(
+      ({ what, how }) => `${what} ${how}`,
+    ),
     [
       'GONE missing',
       'LIMIT is a str instead of a int',

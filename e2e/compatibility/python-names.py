@@ -1,22 +1,36 @@
-"""Prints, as JSON, what a program may use of the module in the first file but not of that in the second."""
+"""Prints, as JSON, what a program may use of the package in the first folder but not of that in the second."""
 
 import ast
+import importlib.util
 import inspect
 import json
-import runpy
 import sys
 from inspect import Parameter
+from pathlib import Path
 
 POSITIONAL = (Parameter.POSITIONAL_ONLY, Parameter.POSITIONAL_OR_KEYWORD, Parameter.VAR_POSITIONAL)
 VARIADIC = (Parameter.VAR_POSITIONAL, Parameter.VAR_KEYWORD)
 
 
-def load_names(path):
-    """The public names that a module defines, the members of its classes, and the attributes of a `Log`."""
-    with open(path, encoding="utf-8") as file:
-        imports = [node for node in ast.parse(file.read()).body if isinstance(node, (ast.Import, ast.ImportFrom))]
-    imported = {alias.asname or alias.name for node in imports for alias in node.names}
-    names = {name: value for name, value in runpy.run_path(path).items() if name not in imported and name[0] != "_"}
+def import_package(name, folder):
+    spec = importlib.util.spec_from_file_location(name, Path(folder, "__init__.py"))
+    package = sys.modules[name] = importlib.util.module_from_spec(spec)
+    spec.loader.exec_module(package)
+    return package
+
+
+def list_external_imports(folder):
+    """The names that the modules in a folder import from other packages."""
+    nodes = [node for path in Path(folder).glob("*.py") for node in ast.parse(path.read_bytes()).body]
+    imports = [node for node in nodes if isinstance(node, (ast.Import, ast.ImportFrom))]
+    return {alias.asname or alias.name for node in imports if not getattr(node, "level", 0) for alias in node.names}
+
+
+def load_names(package_name, folder):
+    """The public names that a package defines, the members of its classes, and the attributes of a `Log`."""
+    imported = list_external_imports(folder)
+    exports = vars(import_package(package_name, folder))
+    names = {name: value for name, value in exports.items() if name not in imported and name[0] != "_"}
     for name, value in list(names.items()):
         if inspect.isclass(value):
             members = [member for member in vars(value) if member[0] != "_" or member == "__init__"]
@@ -54,7 +68,7 @@ def compare(old, new):
         yield from (f"lacks the key {key}" for key in old if key not in new)
 
 
-old_names, new_names = map(load_names, sys.argv[1:])
+old_names, new_names = map(load_names, ("old", "new"), sys.argv[1:])
 broken = [
     {"what": name, "how": how}
     for name, value in old_names.items()

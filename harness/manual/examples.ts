@@ -5,10 +5,9 @@
  * - Code blocks. Indented and `sh` blocks are commands; `js` and `python` blocks, and blocks that
  *   start with an import, are programs. A block directly below is the end of the output, in which
  *   `...` matches anything.
- * - Transcripts (`console` blocks, or indented in earlier releases), with `$` before each command
+ * - Transcripts (`console` blocks), with `$` before each command
  *   and its output below.
- * - Table cells that start with commands. In earlier releases, each code span in the column 'you
- *   see' is part of the output.
+ * - Table cells that start with commands.
  */
 
 export interface Example {
@@ -18,8 +17,6 @@ export interface Example {
   readonly text: string;
   /** The last lines of the output, if the page shows them. */
   shown: readonly string[];
-  /** Fragments that the output must contain, in this order. */
-  readonly parts: readonly string[];
 }
 
 /** A fenced block, an indented block, or a table row. */
@@ -43,7 +40,6 @@ function transcriptExamples(code: string, firstLine: number): Example[] {
       language: 'sh',
       text: commands.replaceAll(/^\$ /gm, '').trim(),
       shown: output.split('\n').filter((line) => line !== ''),
-      parts: [],
     }),
   );
 }
@@ -53,7 +49,6 @@ export function examplesOf(text: string): Example[] {
   const examples: Example[] = [];
   /** The end offset of the previous block, and its example. */
   let [end, above]: [number, Example | null] = [0, null];
-  let header: string[] = [];
   for (const { 0: block, index, groups = {} } of text.matchAll(BLOCK)) {
     const { language = 'sh', fenced, indented, row } = groups;
     const between = text.slice(end, index);
@@ -61,17 +56,15 @@ export function examplesOf(text: string): Example[] {
     let example: Example | null = null;
     if (row !== undefined) {
       const cells = row.split(/(?<!\\)\|/).map((cell) => cell.trim().replaceAll('\\|', '|'));
-      if (between !== '') header = cells;
       const commands = cells
         .map((cell) => codeSpansOf(LEADING_CODE_SPANS.exec(cell)?.[1]))
         .find(([first = '']) => COMMAND.test(first));
-      const parts = codeSpansOf(cells[header.indexOf('you see')]);
-      if (commands) example = { line, language, text: commands.join('\n'), shown: [], parts };
+      if (commands) example = { line, language, text: commands.join('\n'), shown: [] };
     } else if (indented !== undefined || ['sh', 'console', 'js', 'python'].includes(language)) {
       const code = (fenced ?? indented?.replaceAll(/^ {4}/gm, '') ?? '').trim();
       const kind = language === 'sh' && code.startsWith('import ') ? 'js' : language;
       if (code.startsWith('$ ')) examples.push(...transcriptExamples(code, line));
-      else example = { line, language: kind, text: code, shown: [], parts: [] };
+      else example = { line, language: kind, text: code, shown: [] };
     } else if (above !== null && between === '\n') {
       above.shown = (fenced ?? '').trimEnd().split('\n');
     }

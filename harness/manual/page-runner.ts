@@ -8,13 +8,13 @@ import { DocsCheckout } from './docs-checkout.ts';
 import { type Example, examplesOf } from './examples.ts';
 import { InteractiveShell, isInstalled, type ShellName } from './interactive-shell.ts';
 
-/** Examples, from any release, that a test cannot run, each with the reason. */
+/** Examples of the current manual or the baseline's that a test cannot run, each with the reason. */
 const NOT_RUNNABLE: readonly [RegExp, string][] = [
   [
     /\b(?:docker|kubectl|make (?:image|swarm))\b/,
     'it needs a container engine; `make swarm-check` covers it',
   ],
-  [/^(?:npx tsx|node) examples\/[\w-]+\.ts/, 'e2e/manual/examples.release.ts runs them'],
+  [/^node examples\/[\w-]+\.ts/, 'e2e/manual/examples.release.ts runs them'],
   [
     /^(?:cp -R|node) node_modules\//,
     'e2e/package/examples.release.ts runs it in an installed package',
@@ -32,7 +32,6 @@ const NOT_RUNNABLE: readonly [RegExp, string][] = [
     /^make (?:acceptance|bench|bun|chaos|failover-check|fuzz|kubernetes-check|lint|membership-check|model|mutants|platforms|release-check|simulate|soak|streams-check|systemd-check|test|worlds)|^npm test|--test /,
     'it is a test itself',
   ],
-  [/^replicated-log append -$/, 'a changelog only mentions it; it would wait for the end of stdin'],
   [/^pip install /, 'e2e/python/package.slow.ts installs the Python package'],
   [/^import (?:django|pytest)$/m, 'e2e/python/production.slow.ts runs it'],
   [/^prom/, 'e2e/monitoring/rules.slow.ts runs it where Prometheus is installed'],
@@ -46,9 +45,8 @@ const NOT_RUNNABLE: readonly [RegExp, string][] = [
     'it needs a log with a secret; e2e/manual/remove-a-secret.release.ts covers it',
   ],
   [/acceptLoss/, 'it needs two lost disks; e2e/elections/disks.slow.ts covers it'],
-  [/\/members\/\w/, 'it needs a read replica; e2e/openapi/members.slow.ts covers it'],
   [/make logs \| .*seq=[789]/, 'it shows the log of one particular run, with timestamps'],
-  [/^(?:[-{]|id: |proxy_|s2 does |a master and )/, 'it is not a command'],
+  [/^(?:[-{]|id: )/, 'it is not a command'],
 ];
 
 const LONE_SECONDARY = `PORT=$((PORT_BASE + 1)) node src/secondary.ts &
@@ -62,11 +60,8 @@ const STOP_DEMO = 'for pid in $(echo $demo); do kill $pid; wait $pid; done; demo
 /** Setup commands that a page takes for granted, by the example that needs them. */
 const PREREQUISITES: readonly [RegExp, string][] = [
   [/^M=/, '[ -n "$demo" ] || make up'],
-  [/role=master'$|"to":"b"/, `${STOP_DEMO}; make down && make up FAILOVER=1 && . ./.env`],
-  [/-X POST \$M\/handover/, 'M=$S'],
   [/event-stream' .*messages/, 'replicated-log append Hello'],
   [/\/replicate /, LONE_SECONDARY],
-  [/data\/s1\//, `${STOP_DEMO}; make down && DATA_DIR=data make up && make stop NODE=s1`],
   [/<lines.txt/, 'echo Hello >lines.txt'],
 ];
 
@@ -87,10 +82,10 @@ const READ_ONLY_COMMAND = /^(?:health|curl (?:-s )?\S+)$/;
  * Whether the output matches the page. A problem response is a mismatch unless the page shows a
  * 412 or a 503.
  */
-function matchesPage({ text, shown, parts }: Example, lines: readonly string[]): boolean {
+function matchesPage({ text, shown }: Example, lines: readonly string[]): boolean {
   const output = lines.join('\n');
   const isRejected = /^\{"type":"\/problems\//m.test(output);
-  if (isRejected && !/412|503/.test([...shown, ...parts].join())) return false;
+  if (isRejected && !/412|503/.test(shown.join())) return false;
   if (output === '' && isLongRunning(text)) return false;
   // Many SSE clients expect `data` in every event, so the first event must have it if the log has
   // messages.
@@ -100,10 +95,7 @@ function matchesPage({ text, shown, parts }: Example, lines: readonly string[]):
   // it.
   const ordered = (some: readonly string[]) => (/^make start/.test(text) ? some.toSorted() : some);
   const last = ordered(lines.slice(-shown.length));
-  return (
-    matchesPattern(output, ['', ...parts, ''].join('...')) &&
-    ordered(shown).every((line, index) => matchesPattern(last[index], line))
-  );
+  return ordered(shown).every((line, index) => matchesPattern(last[index], line));
 }
 
 /** Whether `text` matches `shown`, in which `...` matches anything. */

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from types import FrameType
+from typing import Any
 
-# The globals of the client's modules. As a single file, it has only these.
-_namespaces = [globals()]
+# The globals of the client's modules. `_namespace.py` fills the list.
+_namespaces: list[dict[str, Any]] = []
 
 
 def _is_own_frame(frame: FrameType) -> bool:

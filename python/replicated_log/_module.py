@@ -32,6 +32,4 @@ def _guard_assignments(exports: dict[str, Any]) -> None:
             """Libraries such as joblib pickle the modules that a function uses, but recognize only the plain class."""
             return importlib.import_module, (self.__name__,)
 
-    module = sys.modules.get(exports["__name__"])
-    if module and vars(module) is exports:  # A program can run the single file without importing it.
-        module.__class__ = Module
+    sys.modules[exports["__name__"]].__class__ = Module

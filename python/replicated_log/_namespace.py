@@ -1,4 +1,4 @@
-"""Makes the package behave as one module, like the single file, which does not include this one.
+"""Makes the package behave as one module.
 
 The package gets the names of all its modules. `_namespaces` lists the modules, so that an assignment reaches them all.
 """

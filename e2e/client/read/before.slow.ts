@@ -121,7 +121,7 @@ describe('a read with `before`', () => {
     assert.equal(await read.succeeded(), '3\n4\n');
   });
 
-  it('works in log.py', { skip }, async (t) => {
+  it('works in Python', { skip }, async (t) => {
     const { master } = await start(t, 6);
     const program = 'print(*Log(*nodes).read("before=5&last=2", tags=["odd"]))';
     assert.equal(await python(t, [master], program).succeeded(), '1 3\n');

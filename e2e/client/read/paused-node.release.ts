@@ -143,7 +143,7 @@ describe('after a pause of the first node', { concurrency: true }, () => {
     assert(lagging.seen.filter(({ method }) => method === 'HEAD').length < 2);
   });
 
-  it('reads of log.py return to it', { skip }, async (t) => {
+  it('reads of the Python client return to it', { skip }, async (t) => {
     const { nodes, resume } = await startNodes(t);
     const program = `
 import pickle, time
@@ -158,7 +158,7 @@ print("returned")`;
     await waitFor('a read at the first node', () => run.output.includes('returned'));
   });
 
-  it('a tail of log.py returns to it', { skip }, async (t) => {
+  it('a tail of the Python client returns to it', { skip }, async (t) => {
     const { nodes, resume } = await startNodes(t);
     // The periodic comparison with a random node must not be what moves the tail.
     const program = `
@@ -173,7 +173,7 @@ for entry in Log(*nodes).follow(query="readConcern=local"): print(entry["message
 });
 
 // Its timeouts are real, so it does not run beside the clusters above.
-it('a read of log.py with a timeout waits for its first node as long as an append', {
+it('a read of the Python client with a timeout waits for its first node as long as an append', {
   skip,
 }, async (t) => {
   const node = await fakeNode(t, (res) => json(res, 200, []));
