@@ -4,16 +4,13 @@
  */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { describe, it } from 'node:test';
+import { it } from 'node:test';
 import { readSection, textOf } from '../../harness/manual/pages.ts';
 import { findBlock, PAGE } from '../../harness/manual/production-machine.ts';
-import { missingHistory, releasedText } from '../../harness/releases/history.ts';
 import { waitFor } from '../../harness/support/wait.ts';
 import { Container, ENV_FILE, findObstacle, prepareDocker, removeContainers } from './container.ts';
 
 const EXIT_SKIPPED = 77;
-/** The commit of 0.7.0, the last release whose unit had `DynamicUser=yes`. */
-const WITH_DYNAMIC_USER = '12dad72e';
 const UNIT_FILE = '/etc/systemd/system/replicated-log.service';
 const CRON_FILE = '/etc/cron.daily/replicated-log';
 const DATA_DIR = '/var/lib/replicated-log';
@@ -24,11 +21,11 @@ const RESTORE = findBlock('replicated-log restore');
 const ALL_THREE = /^ok: appends are possible: 3 of 3/m;
 
 /** The steps of "One node", up to its start. */
-async function setUp(machine: Container, settings = '', page = PAGE): Promise<void> {
+async function setUp(machine: Container, settings = ''): Promise<void> {
   await machine.write(ENV_FILE, SETTINGS);
   await machine.set(settings);
-  await machine.write(UNIT_FILE, findBlock('[Service]', page));
-  await machine.run(findBlock('systemctl enable', page));
+  await machine.write(UNIT_FILE, findBlock('[Service]'));
+  await machine.run(findBlock('systemctl enable'));
 }
 
 async function assertLog(machine: Container, ...messages: string[]): Promise<void> {
@@ -237,38 +234,4 @@ it('mistakes in the env file', async (t) => {
     assert.equal(await readProperty(machine, 'ExecMainStatus'), '78');
     assert.match(await readJournal(), /export API_TOKEN=\w{48}/);
   });
-});
-
-describe('the steps from the unit of 0.7.0', { skip: missingHistory }, () => {
-  const PRIVATE_DIR = '/var/lib/private/replicated-log';
-
-  for (const hasDisk of [false, true]) {
-    it(`keep the log ${hasDisk ? 'on a mounted disk' : 'on the root disk'}`, async (t) => {
-      t.after(removeContainers);
-      const steps = readSection('docs/operate/earlier-data.md', 'The systemd unit');
-      const machine = await Container.boot();
-      if (hasDisk) await machine.mountDisk(PRIVATE_DIR);
-      await setUp(machine, '', releasedText(WITH_DYNAMIC_USER, 'docs/operate/production.md'));
-      await machine.waitForHealth();
-      await machine.call('append Before');
-      assert.equal(await machine.run(`realpath ${DATA_DIR}`), `${PRIVATE_DIR}\n`);
-
-      await machine.run(findBlock('useradd', steps));
-      if (hasDisk) await machine.run(`umount ${PRIVATE_DIR}; sed -i 's|/private/|/|' /etc/fstab`);
-      await machine.run(findBlock('mv ', steps));
-      await machine.write(UNIT_FILE, findBlock('[Service]'));
-      if (hasDisk) {
-        // Without the disk, the last step must not start an empty log.
-        assert.notEqual((await machine.attempt(findBlock('verify', steps))).code, 0);
-        await machine.run(`mount ${DATA_DIR}`);
-      }
-      await machine.run(findBlock('verify', steps));
-      await machine.waitForHealth();
-      await machine.call('append After');
-      await machine.reboot();
-      await machine.waitForHealth();
-      await assertLog(machine, 'Before', 'After');
-      assert.equal(await machine.run('ls -A /var/lib/private'), '');
-    });
-  }
 });

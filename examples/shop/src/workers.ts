@@ -1,6 +1,5 @@
 /** Side effects. A worker gets each message at least once, so every handler can safely run twice. */
 import { findEmail, remind } from './commands.ts';
-import { orEarlierFilter } from './earlier-filter.ts';
 import type { Events, ShopJob } from './events.ts';
 import type { SendMail } from './mail.ts';
 import type { Orders } from './orders.ts';
@@ -28,12 +27,11 @@ export function runMailer({ events, orders, vault, signal }: Parts, sendMail: Se
     });
     emit({ type: 'mail-sent', order, subject, requestId });
   };
-  return orEarlierFilter(['to:mailer'], (tags) => {
-    const options = { tags, orderBy: 'order:', concurrency: 10, handlerTimeoutMs, signal };
-    return events.work('mailer', options, {
-      'order-paid': (job) => mail(job, 'Your receipt'),
-      'order-reminded': (job) => mail(job, 'Please pay your order'),
-    });
+  const tags = ['to:mailer'];
+  const options = { tags, orderBy: 'order:', concurrency: 10, handlerTimeoutMs, signal };
+  return events.work('mailer', options, {
+    'order-paid': (job) => mail(job, 'Your receipt'),
+    'order-reminded': (job) => mail(job, 'Please pay your order'),
   });
 }
 

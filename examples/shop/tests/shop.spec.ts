@@ -7,7 +7,6 @@ import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ReplicatedLogClient } from 'replicated-log';
 import { type StartLogOptions, startLog } from 'replicated-log/testing';
-import { orEarlierFilter } from '../src/earlier-filter.ts';
 import { type ShopOptions, startShop } from '../src/shop.ts';
 
 const ANN = { email: 'ann@example.org' };
@@ -213,15 +212,4 @@ test('stopping closes live updates, and lets a running handler finish', async (t
   finishMail?.();
   await stopped;
   assert.equal((await log.consumer('mailer')).acked, 1);
-});
-
-test('advises the current filter if the mailer has an unknown filter', async (t) => {
-  const { client, stop } = await startLog();
-  t.after(stop);
-  t.mock.method(console, 'warn', () => {});
-  await client.createConsumer('mailer', { tags: ['other'] });
-  const worker = orEarlierFilter(['to:mailer'], (tags) =>
-    client.consume('mailer', { tags }, () => {}),
-  );
-  await assert.rejects(worker, /--tags to:mailer/);
 });

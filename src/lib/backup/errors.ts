@@ -26,7 +26,7 @@ export function explainRejection(
   const { problem, fields } = error;
   const reject = (message: string) => new BackupRejection(message, { cause: error });
   if (problem === 'not-found')
-    return reject('the nodes have no GET /backup, which needs version 0.4.0 or later');
+    return reject('the nodes have no GET /backup: check --nodes, and the routes of any proxy');
   if (problem === 'unauthorized')
     return reject("401 unauthorized: set READ_TOKEN or API_TOKEN to one of the cluster's tokens");
   if (end === null) return error;

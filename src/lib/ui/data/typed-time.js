@@ -24,7 +24,7 @@ const zoneNames = new Intl.DateTimeFormat('en-GB', { timeZoneName: 'short' });
  */
 export async function resolveTypedTime(text) {
   const response = await callApi('/health', { signal: AbortSignal.timeout(CLOCK_TIMEOUT_MS) });
-  // Older nodes do not report their time.
+  // A proxy may remove the header.
   return parseTypedTime(text, Number(response.headers.get('node-time') ?? Date.now()));
 }
 
