@@ -14,6 +14,8 @@ import { assertCompatible } from './guard.ts';
 
 /** The commands for working on this repository are not public. */
 const FOR_CONTRIBUTORS = /^(?:CONTRIBUTING\.md|test\/|harness\/|bench\/)/;
+/** Its tables name commands that have stopped working, and are no examples. */
+const CHANGELOG = 'CHANGELOG.md';
 /** Fields that programs cannot rely on: ids, which differ in each run, and free text. */
 const LOOSE = /("(?:bootId|requestId|reason|detail)":)"[^"]*"/g;
 /** A JSON response, which may have more fields in later versions. */
@@ -39,7 +41,9 @@ function listChangedPages(): string[] {
   const current = new Set(['', ...PAGES.map(textOf)].map(fingerprint));
   return releasedPaths(BASELINE, '.md').filter(
     (page) =>
-      !FOR_CONTRIBUTORS.test(page) && !current.has(fingerprint(releasedText(BASELINE, page))),
+      page !== CHANGELOG &&
+      !FOR_CONTRIBUTORS.test(page) &&
+      !current.has(fingerprint(releasedText(BASELINE, page))),
   );
 }
 
