@@ -1,7 +1,7 @@
 /** `replicated-log consumers pending`, `dead`, `message`, `retry` and `discard`. */
 
 import type { PendingMessage } from '../../client.ts';
-import { PENDING_STATES } from '../server/consumers/status/pending.ts';
+import { PENDING_STATES } from '../protocol/consumers/pending-states.ts';
 import type { Call } from './command.ts';
 import type { ActionCall } from './consumer-controls.ts';
 import { formatDistance } from './duration.ts';

@@ -1,16 +1,13 @@
 /** Parses the requests with which an operator inspects and repairs a consumer. */
 
 import { DEAD_MAX } from '../../protocol/consumers/limits.ts';
+import { PENDING_STATES, type PendingState } from '../../protocol/consumers/pending-states.ts';
 import { type SortedFilter, sortFilter } from '../../protocol/consumers/settings.ts';
 import { brokenTagRule } from '../../protocol/tags/tags.ts';
 import type { RetryRequest } from '../consumers/commands.ts';
 import type { ReplayRequest } from '../consumers/reset/replay.ts';
 import type { ResetRequest, ResetTarget } from '../consumers/reset/reset.ts';
-import {
-  PENDING_STATES,
-  type PendingQuery,
-  type PendingState,
-} from '../consumers/status/pending.ts';
+import type { PendingQuery } from '../consumers/status/pending.ts';
 import {
   parsePosition,
   parseQuery,

@@ -48,9 +48,15 @@ export interface Receipt {
 }
 
 export type WriteConcern = import('../../sdk/client/responses.ts').WriteConcern;
-export type Faults = import('../../server/core/faults.ts').Faults & {
+
+/** The body of `GET /faults`. Importing the server's type would subject the server to the browsers' `lib`. */
+export interface Faults {
+  readonly delayMs: number;
+  readonly errorRate: number;
+  readonly errorAfterApplyRate: number;
+  readonly reorder?: boolean;
   readonly partitionMs?: number;
-};
+}
 
 /** The fields of an item of `GET /consumers` that the web UI shows. */
 export interface ConsumerStatus {
@@ -96,7 +102,7 @@ export interface PositionPreview {
   dropped?: number;
 }
 
-export type PendingState = import('../../server/consumers/status/pending.ts').PendingState;
+export type PendingState = import('../../protocol/consumers/pending-states.ts').PendingState;
 
 /** Selects pending messages. An empty field selects all. */
 export interface PendingQuery {

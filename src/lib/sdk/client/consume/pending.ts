@@ -1,9 +1,9 @@
 /** Pending messages, and the arguments of the calls that list, retry and discard them. */
+
+import type { PendingState } from '../../../protocol/consumers/pending-states.ts';
 import type { CallOptions } from '../options.ts';
 import type { TagFilter } from '../tags.ts';
 import type { Delivery } from './types.ts';
-
-export type PendingState = 'ready' | 'in-flight' | 'retrying' | 'snoozed' | 'dead' | 'blocked';
 
 /** An unfinished message. It has no `id` if it is blocked, and lacks the fields of its entry if the node cannot read it. */
 export interface PendingMessage extends Partial<Delivery> {

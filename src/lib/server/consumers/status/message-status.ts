@@ -6,12 +6,13 @@
  * once `runRead` has confirmed it.
  */
 
+import type { PendingState } from '../../../protocol/consumers/pending-states.ts';
 import type { Rejection } from '../../core/rejection.ts';
 import { type Command, noSuchConsumer } from '../access.ts';
 import type { Consumer } from '../consumer.ts';
 import { findKeyTag } from '../search/key-filter.ts';
 import type { Metered, MeteredLog } from '../search/metered-log.ts';
-import { describeOpen, type PendingState } from './pending.ts';
+import { describeOpen } from './pending.ts';
 
 export interface MessageStatus {
   readonly seq: number;

@@ -1,21 +1,12 @@
 /** Lists a consumer's pending messages, on any node, as of the request. */
 
+import type { PendingState } from '../../../protocol/consumers/pending-states.ts';
 import { createFilter } from '../../../protocol/consumers/settings.ts';
 import type { TagFilter } from '../../../protocol/tags/tags.ts';
 import { KeyFilter } from '../search/key-filter.ts';
 import type { Metered } from '../search/metered-log.ts';
 import { beginSelection } from '../search/searches.ts';
 import { type ConsumerState, DEAD, DELAYED, IN_FLIGHT, type OpenMessage } from '../table/state.ts';
-
-export const PENDING_STATES = [
-  'ready',
-  'in-flight',
-  'retrying',
-  'snoozed',
-  'dead',
-  'blocked',
-] as const;
-export type PendingState = (typeof PENDING_STATES)[number];
 
 /** The most blocked messages that one step of a search returns. */
 const STEP_MATCHES = 1024;
