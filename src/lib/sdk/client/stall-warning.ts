@@ -123,7 +123,7 @@ export function emitWarning(warning: string): void {
   const text = warning.replace(/[\s\p{Cc}]+/gu, ' ');
   // Browsers have no process.
   if (typeof globalThis.process?.emitWarning !== 'function') console.warn(text);
-  else process.emitWarning(text, 'ReplicatedLogWarning');
+  else globalThis.process.emitWarning(text, 'ReplicatedLogWarning');
 }
 
 function checkAll(): void {
