@@ -19,32 +19,24 @@ const PAUSE_MS = 250;
  * Sends one request to each node. Returns when all have ended or the responses show no outage, or else after 5 s.
  */
 export async function fetchHealth(call: Call): Promise<NodeResponse[]> {
-  const poll = new HealthPoll(call);
-  try {
-    poll.requestAll();
-    for (;;) {
-      const responses = await poll.awaitRound();
-      if (!poll.isWaiting || poll.hasTimedOut || isConclusive(responses)) return responses;
-    }
-  } finally {
-    poll.close();
+  using poll = new HealthPoll(call);
+  poll.requestAll();
+  for (;;) {
+    const responses = await poll.awaitRound();
+    if (!poll.isWaiting || poll.hasTimedOut || isConclusive(responses)) return responses;
   }
 }
 
 /** Retries for up to 5 s, as during an election or a restart, until the responses show no outage. */
 export async function awaitWritable(call: Call): Promise<NodeResponse[]> {
-  const poll = new HealthPoll(call);
-  try {
-    for (;;) {
-      poll.requestAll();
-      const responses = await poll.awaitRound();
-      // The other nodes may still follow a master that hangs.
-      const masterMayHang = poll.isWaiting && findMaster(responses) === undefined;
-      if (poll.hasTimedOut || (!masterMayHang && isConclusive(responses))) return responses;
-      await sleep(PAUSE_MS);
-    }
-  } finally {
-    poll.close();
+  using poll = new HealthPoll(call);
+  for (;;) {
+    poll.requestAll();
+    const responses = await poll.awaitRound();
+    // The other nodes may still follow a master that hangs.
+    const masterMayHang = poll.isWaiting && findMaster(responses) === undefined;
+    if (poll.hasTimedOut || (!masterMayHang && isConclusive(responses))) return responses;
+    await sleep(PAUSE_MS);
   }
 }
 
@@ -91,7 +83,7 @@ class HealthPoll {
       .filter(({ url, health }) => health !== null || !this.#optional.has(url));
   }
 
-  close(): void {
+  [Symbol.dispose](): void {
     this.#stop.abort();
   }
 

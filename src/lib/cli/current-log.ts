@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NoAnswerError, type Page, type ReplicatedLogClient } from '../../client.ts';
 import { isMember } from '../sdk/client/admin/health.ts';
-import { CancelScope } from '../sdk/client/cancel-scope.ts';
+import { DisposableScope } from '../sdk/client/disposable-scope.ts';
 import { isRetryable } from '../sdk/client/errors.ts';
 import { findMaster } from '../sdk/client/routing/master-discovery.ts';
 import { createClient, isAllUnreachable } from './cluster.ts';
@@ -37,8 +37,8 @@ export async function findCurrentLog(
   const { nodes } = cluster;
   const startedAt = performance.now();
   for (;;) {
-    const scope = new CancelScope([signal]);
     try {
+      using scope = new DisposableScope([signal]);
       // A member that follows an unreachable master will do, because its read is linearizable.
       const acceptFollower = async () => true;
       const { url } = await findMaster(
@@ -51,8 +51,6 @@ export async function findCurrentLog(
     } catch (error) {
       if (!isRetryable(error) || isAllUnreachable({ nodes, error })) throw error;
       onRetry?.(error, performance.now() - startedAt);
-    } finally {
-      scope.close();
     }
     await sleep(PAUSE_MS, undefined, { signal });
   }

@@ -53,12 +53,10 @@ export async function withTimeout<Value>(
   ms: number,
   clock: Clock,
 ): Promise<Value | undefined> {
-  let cancel = () => {};
-  const timeout = new Promise<undefined>((resolve) => {
-    cancel = clock.after(ms, () => resolve(undefined));
-  });
+  const timeout = Promise.withResolvers<undefined>();
+  const cancel = clock.after(ms, () => timeout.resolve(undefined));
   try {
-    return await Promise.race([work, timeout]);
+    return await Promise.race([work, timeout.promise]);
   } finally {
     cancel();
   }
