@@ -53,21 +53,21 @@ export class ExpiringEntity extends Entity {
     throw this.#failure.error;
   }
 
-  /** @throws TypeError if the command names this entity, and would skip or repeat its beginning */
+  /** @throws TypeError if a command's events, appended at `version`, would skip or repeat the beginning */
+  requireOrder(version: number, entries: readonly DecodedEntry[]): void {
+    for (const [at, { event }] of entries.entries()) this.#requireType(event.type, version + at);
+  }
+
   override async evolveAll(
     current: LoadedEntity<unknown>,
     entries: readonly DecodedEntry[],
-    options: { readonly isNamed: boolean },
   ): Promise<LoadedEntity<unknown>> {
-    if (options.isNamed)
-      for (const [at, { event }] of entries.entries())
-        this.#requireOrder(event.type, current.version + at);
     const beginAt = entries.findLastIndex(({ event }) => event.type === this.rules.beginsWith);
-    if (beginAt >= 0) return super.evolveAll(this.createInitial(), entries.slice(beginAt), options);
-    return current.version === 0 ? current : super.evolveAll(current, entries, options);
+    if (beginAt >= 0) return super.evolveAll(this.createInitial(), entries.slice(beginAt));
+    return current.version === 0 ? current : super.evolveAll(current, entries);
   }
 
-  #requireOrder(type: string, version: number): void {
+  #requireType(type: string, version: number): void {
     const { beginsWith } = this.rules;
     if (version === 0 && type !== beginsWith)
       throw new TypeError(
@@ -92,7 +92,7 @@ export class ExpiringEntity extends Entity {
 
   async #tryApply(batch: CurrentBatch, entry: Entry): Promise<void> {
     try {
-      await super.apply({ ...batch, entries: [entry] });
+      await this.applyEntry(entry);
     } catch (error) {
       this.#failure = { error };
       this.position = batch.end;
