@@ -8,7 +8,7 @@
  */
 import { majorityOf } from './quorum.ts';
 import type { LogEvent } from './rejection.ts';
-import type { RetentionLimits } from './retention.ts';
+import { hasLimits, type RetentionLimits } from './retention.ts';
 import type { HeartbeatResponse, NodeSettings } from './rpc.ts';
 
 const ADVICE =
@@ -19,6 +19,14 @@ interface AgreeingPeer {
   readonly id: string;
   readonly isAvailable: boolean;
   readonly progress: { readonly hasSameRetention: boolean | null };
+}
+
+/** Whether the master may apply these limits only with a majority. A fixed master has no failover. */
+export function needsAgreement(
+  limits: RetentionLimits,
+  voters: { readonly isFixed: boolean },
+): boolean {
+  return !voters.isFixed && hasLimits(limits);
 }
 
 /** The limits as the `settings` of a heartbeat. */
