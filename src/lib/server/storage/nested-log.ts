@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { isMarkedBackup } from './backup-mark.ts';
 import { CHECKPOINT_NAME } from './checkpoint.ts';
-import { Directory, hasSegment, listPaths } from './directory.ts';
+import { Directory, hasSegment, listNestedLogs } from './directory.ts';
 import { EXIT_WRONG_DIRECTORY, StorageError } from './disk.ts';
 import { RESERVE_NAME } from './reserved-space.ts';
 
@@ -12,7 +12,7 @@ const NAMED_MAX = 5;
 /** Throws a `StorageError` if only subdirectories have a log. Changes nothing, and needs no lock. */
 export function assertNoNestedLog(directory: Directory): void {
   if (hasSegment(directory.path) || isWaitingForLog(directory)) return;
-  const nested = listPaths(directory.path).filter(hasSegment);
+  const nested = listNestedLogs(directory.path);
   if (nested.length === 0) return;
   const named = nested.slice(0, NAMED_MAX).join(', ') + (nested.length > NAMED_MAX ? ', ...' : '');
   const problem = `DATA_DIR ${directory.path} has no log, and an empty one would hide the log in ${named}`;
