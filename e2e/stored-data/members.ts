@@ -1,8 +1,6 @@
 /** The directories of members that elect their master: their list, disk ids, streams and delivered keys. */
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { dropAddedFields } from '../../harness/releases/added-fields.ts';
@@ -25,6 +23,7 @@ import {
 } from '../../harness/support/nodes/processes.ts';
 import { ELECTION } from '../../harness/support/nodes/timeouts.ts';
 import { waitFor } from '../../harness/support/wait.ts';
+import { listenAt } from '../../src/lib/launcher/ports.ts';
 import type { Build } from './build.ts';
 import { assertVerifies } from './current-nodes.ts';
 import type { Fixture } from './fixtures.ts';
@@ -60,13 +59,7 @@ async function newMembers(
 ): Promise<Members> {
   const environment = { ...ELECTION, ...clock };
   const members = new TestCluster(t, { runtime, disks, elections: true, environment });
-  const lock = await waitFor(`port ${LOCK_PORT} to be free`, async () => {
-    const server = createServer().listen(LOCK_PORT, '127.0.0.1');
-    return once(server, 'listening').then(
-      () => server,
-      () => null,
-    );
-  });
+  const lock = await waitFor(`port ${LOCK_PORT} to be free`, () => listenAt(LOCK_PORT));
   // After the cluster's own hook, which stops the nodes.
   t.after(() => lock.close());
   for (const id of ids) await members.add(id, { port: PORTS[id] });

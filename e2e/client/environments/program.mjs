@@ -79,5 +79,5 @@ if (timers && !setup.mock) await consumeOne(first);
 timers?.useRealTimers();
 await append(first, 'after');
 await append(second, 'last');
-process.stdout.write(JSON.stringify({ receipts, retries, requests }), () => {});
+process.stdout.write(JSON.stringify({ receipts, retries, requests }));
 process.stderr.write('waiting for the process to exit\n');

@@ -98,8 +98,8 @@ async function isFree(port: number): Promise<boolean> {
   return server !== null;
 }
 
-/** Listens on the port; null if it is in use. */
-async function listenAt(port: number): Promise<Server | null> {
+/** Listens on this port of 127.0.0.1; null if it is in use. */
+export async function listenAt(port: number): Promise<Server | null> {
   const server = createServer().listen(port, '127.0.0.1');
   return once(server, 'listening').then(
     () => server,
