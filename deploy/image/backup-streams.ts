@@ -7,6 +7,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { PRIVATE_DIRECTORY_MODE } from '../../src/lib/platform/file-modes.ts';
 
 const CLI = fileURLToPath(new URL('../../src/cli.ts', import.meta.url));
 const EXIT_USAGE = 64;
@@ -29,7 +30,7 @@ if (!parent || !/^[1-9]\d*$/.test(count) || others.length > 0) {
 }
 
 const unfinished = join(parent, 'new');
-mkdirSync(parent, { recursive: true, mode: 0o700 });
+mkdirSync(parent, { recursive: true, mode: PRIVATE_DIRECTORY_MODE });
 rmSync(unfinished, { recursive: true, force: true });
 runCommand('backup', unfinished);
 const { logId, start, length } = JSON.parse(runCommand('verify', unfinished, '--json'));
