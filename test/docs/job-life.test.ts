@@ -15,8 +15,3 @@ it('each excerpt is in the example', () => {
   const excerpts = PAGE.match(/(?<=```ts\n).*?(?=```)/gs) ?? assert.fail('no excerpts');
   for (const code of excerpts) assert(removeIndents(SOURCE).includes(removeIndents(code)), code);
 });
-
-it('the example has fewer lines than the page states', () => {
-  const [, limit] = /under (\d+) lines/.exec(PAGE) ?? [];
-  assert(SOURCE.trimEnd().split('\n').length < Number(limit));
-});

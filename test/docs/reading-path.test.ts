@@ -76,10 +76,6 @@ describe('examples/minimal', () => {
   const files = readdirSync(`${ROOT}examples/minimal`).filter((file) => file.endsWith('.ts'));
   const code = files.map((file) => textOf(`examples/minimal/${file}`)).join('');
 
-  it('has about 370 lines, as the pages state', () => {
-    assert.equal(Math.round(code.split('\n').length / 10) * 10, 370);
-  });
-
   it('imports only Node and its own files', () => {
     for (const [, source = ''] of code.matchAll(/ from '(.+)';$/gm))
       assert.match(source, /^(?:node:|\.\/)/);

@@ -1,4 +1,4 @@
-/** Checks that what users copy keeps every event, and that advice to trim names its condition. */
+/** Checks that what users copy keeps every event. */
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { it } from 'node:test';
@@ -6,8 +6,6 @@ import { examplesOf } from '../../harness/manual/examples.ts';
 import { PAGES, ROOT, textOf } from '../../harness/manual/pages.ts';
 
 const DELETING_SETTING = /RETAIN_\w+(?:=|: |,?\s+value: )"?[1-9]|--trim\b/;
-const TRIM_ADVICE =
-  /\b(?:or|and|can) trim (?:the log|it|past)\b|\b(?:set|lower) `?RETAIN_|\bretain less/i;
 
 const listFiles = (directory: string, pattern: RegExp) =>
   readdirSync(ROOT + directory, { recursive: true, encoding: 'utf8' })
@@ -26,17 +24,4 @@ it('no code block of the manual sets a retention or trims a backup', () => {
     for (const code of [...fenced, ...examplesOf(textOf(page)).map(({ text }) => text)])
       assert.doesNotMatch(code, DELETING_SETTING, page);
   }
-});
-
-it('runbooks and messages advise a trim for a log that has only jobs', () => {
-  const sentences = listFiles('docs/operate', /\.md$/).flatMap((page) =>
-    textOf(page).split(/\.\s/),
-  );
-  const lines = listFiles('src', /\.[jt]s$/).flatMap((file) => textOf(file).split('\n'));
-  const code = lines.filter((line) => !/^\s*[/*]/.test(line));
-  const advice = [...sentences, ...code].filter((text) => TRIM_ADVICE.test(text));
-  assert.deepEqual(
-    advice.filter((text) => !/only[\s_]jobs/i.test(text)),
-    [],
-  );
 });

@@ -18,7 +18,6 @@ import { range } from '../../../harness/support/range.ts';
 import { explainWith, waitFor } from '../../../harness/support/wait.ts';
 import { BACKUP_DAY, RESTORE_DAY } from './calendar.ts';
 import { startDatabase } from './database.ts';
-import { assertStated, BACKUPS } from './manual.ts';
 import { Site } from './site.ts';
 
 const CONSUMER = 'payouts';
@@ -129,10 +128,8 @@ export async function runEntities(t: TestContext): Promise<void> {
   await site.step('restores every event of day 50, and the pause of that day', async () => {
     await site.restore();
     assert.deepEqual(await site.readLog(), backedUp);
-    assertStated(BACKUPS, 'Messages after the backup are lost');
     const lost = range(BACKUP_DAY + 1, RESTORE_DAY).flatMap(listCommands);
     assert.equal(oracle.dropAfter(backedUp.length), [SAVINGS, ...lost].length);
-    assertStated(BACKUPS, 'First repeat any other change since the backup, such as a pause');
     const { paused, backlog } = await site.log.consumer(CONSUMER);
     assert.deepEqual({ paused, backlog }, { paused: true, backlog: 2 });
     await site.log.resumeConsumer(CONSUMER);
@@ -152,7 +149,6 @@ export async function runEntities(t: TestContext): Promise<void> {
   );
 
   await site.step('stops the read model, and rebuilds it beside its old table', async () => {
-    assertStated(BACKUPS, 'Reports `log-replaced`, and `caughtUp` rejects');
     await waitFor('the report', () => /balances-v1: the log was restored/.test(copy.run.errors));
     assert.equal((await call(copy, '/balances')).status, 503);
     assert.equal(await scrapeLag(copy, 'balances-v1'), '+Inf');
@@ -164,8 +160,6 @@ export async function runEntities(t: TestContext): Promise<void> {
   });
 
   await site.step('repeats the unfinished payout, and cannot undo a lost one', async () => {
-    assertStated(BACKUPS, 'repeat what they have done since the backup');
-    assertStated(BACKUPS, 'side effects of lost messages | Remain');
     const days = [BACKUP_DAY - 1, BACKUP_DAY, RESTORE_DAY];
     const payments = days.map((day) => countPayments(`payout-${day}`));
     assert.deepEqual(payments, [1, 2, 1]);

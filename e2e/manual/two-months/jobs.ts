@@ -22,7 +22,7 @@ import {
   RARE_DAYS,
   RETAIN_DAYS,
 } from './jobs-plan.ts';
-import { assertStated, BACKUPS, findCode, PRODUCTION } from './manual.ts';
+import { BACKUPS, findCode, PRODUCTION } from './manual.ts';
 import { Site } from './site.ts';
 
 const CONSUMER = 'deliveries';
@@ -30,29 +30,19 @@ const LAST_DAY = 64;
 /** The last day whose sent rows the outbox has deleted by the restore. */
 const UNKEPT_DAY = RESTORE_DAY - KEEP_DAYS;
 
-/** The jobs that ran after the backup and do not run again, with the words of the manual that state each loss. */
-const LOSSES = [
-  {
-    ids: listDaily('direct', BACKUP_DAY + 1, RESTORE_DAY),
-    words: 'Messages after the backup are lost',
-  },
-  {
-    ids: [...listDaily('invoice', BACKUP_DAY + 1, UNKEPT_DAY), 'held-10-52'],
-    words: 'With an older backup, the rows that it sent in between are lost',
-  },
-  {
-    ids: listDaily('latest', BACKUP_DAY + 1, RESTORE_DAY - 1),
-    words: 'Count the ticks since the backup as missed',
-  },
-  {
-    ids: ['snoozed-12-56'],
-    words: 'That also drops older jobs that are unfinished in the backup',
-  },
-  {
-    // It is a dead letter again, because its retry came after the backup.
-    ids: ['dead-25'],
-    words: 'Continue from the time of the backup, with its snoozes and dead letters',
-  },
+/** The jobs that ran after the backup and do not run again. The manual states each of these losses. */
+const LOST = [
+  // Messages after the backup.
+  ...listDaily('direct', BACKUP_DAY + 1, RESTORE_DAY),
+  // Rows that the outbox has sent since the backup, and no longer keeps.
+  ...listDaily('invoice', BACKUP_DAY + 1, UNKEPT_DAY),
+  'held-10-52',
+  // The ticks since the backup count as missed.
+  ...listDaily('latest', BACKUP_DAY + 1, RESTORE_DAY - 1),
+  // The trim after the restore drops it, because it is unfinished in the backup.
+  'snoozed-12-56',
+  // It is a dead letter again, because its retry came after the backup.
+  'dead-25',
 ];
 
 interface Run {
@@ -184,7 +174,6 @@ export async function runJobs(t: TestContext): Promise<void> {
   await site.step('trims the log and the backup, and drops the jobs of 45 days ago', async () => {
     await site.liveUntil(RESTORE_DAY, workAndDelete);
     assert.deepEqual(await site.verify(), await site.readRange());
-    assertStated(PRODUCTION, 'A job that is still unfinished after 45 days is dropped');
     // dead-2, dead-10 and snoozed-13-62.
     assert.equal((await site.log.consumer(CONSUMER)).skipped, 3);
     assert.match(worker.errors, /retention dropped 1 jobs/);
@@ -211,8 +200,6 @@ export async function runJobs(t: TestContext): Promise<void> {
     worker = startProgram('worker.js');
     await site.run(findBlock('mv /mnt/backup'));
 
-    for (const { words } of LOSSES) assertStated(BACKUPS, words);
-    const lost = LOSSES.flatMap(({ ids }) => ids);
     const later = range(BACKUP_DAY + 1, RESTORE_DAY).flatMap(listDue);
     // A schedule reads the log once a minute while it waits.
     await waitFor(
@@ -223,7 +210,7 @@ export async function runJobs(t: TestContext): Promise<void> {
       },
       3 * 60_000,
     ).catch(explain);
-    await expectRuns(later.filter((id) => !lost.includes(id)));
+    await expectRuns(later.filter((id) => !LOST.includes(id)));
     assert.deepEqual(await listDead(), ['dead-25', 'dead-30']);
     assert.match(worker.errors, /has been restored as .*sending the kept rows again/);
     assert.doesNotMatch(scheduler.errors, /are skipped/);

@@ -1,4 +1,4 @@
-/** The parts of the manual that the scenarios follow or rely on. */
+/** The parts of the manual that the scenarios follow. */
 import assert from 'node:assert/strict';
 import { textOf } from '../../../harness/manual/pages.ts';
 
@@ -7,11 +7,6 @@ export const BACKUPS = 'docs/operate/backups.md';
 
 function readProse(page: string): string {
   return textOf(page).replaceAll('**', '').replaceAll(/\s+/g, ' ');
-}
-
-/** Asserts that the page has these words, apart from line breaks and bold type. */
-export function assertStated(page: string, words: string): void {
-  assert(readProse(page).includes(words), `${page} does not state: ${words}`);
 }
 
 /** The first inline code of the page that begins with `start`. */

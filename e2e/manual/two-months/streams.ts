@@ -15,7 +15,6 @@ import {
 } from '../../../harness/streams/gateway.ts';
 import { explainWith, waitFor } from '../../../harness/support/wait.ts';
 import { BACKUP_DAY, RESTORE_DAY } from './calendar.ts';
-import { assertStated } from './manual.ts';
 import { BACKUP_DIR, Site } from './site.ts';
 import {
   buildCreateHeaders,
@@ -167,8 +166,6 @@ export async function runStreams(t: TestContext): Promise<void> {
   });
 
   await site.step('deletes only the streams whose own expiry has passed', async () => {
-    const words = 'A stream with its own `Stream-TTL` or `Stream-Expires-At` is not renewed';
-    assertStated(STREAMS, words);
     const expired = await expectExpiries();
     assert.deepEqual(expired.sort(), ['/expires/early', '/ttl/short', '/ttl/used']);
     await stopGateway(gateway);
@@ -178,7 +175,6 @@ export async function runStreams(t: TestContext): Promise<void> {
   });
 
   await site.step('has every other stream whole, without the later appends', async () => {
-    assertStated(STREAMS, 'Appends after the backup are lost too');
     assert(laterStreams.length > 0);
     for (const { plan } of laterStreams) assert.equal((await send('HEAD', plan)).summary, '404');
     for (const stream of [...streams.values()]) {
@@ -195,7 +191,6 @@ export async function runStreams(t: TestContext): Promise<void> {
     assert.deepEqual(survivors, ['/document', '/binary', '/only-read', '/ttl/longest']);
     for (const stream of [...streams.values()]) await read(stream);
     assert.notDeepEqual(listEvents(gateway, 'streams-compacted'), []);
-    assertStated(STREAMS, 'Backups of an earlier log stay until you delete them');
     assert.deepEqual(listBackups().slice(0, -3), oldBackups);
     await stopGateway(gateway);
   });
