@@ -21,6 +21,8 @@ const FILES_WITH_DEFAULTS = [
   'deploy/swarm-failover.yml',
   'tools/cluster/local.mjs',
 ];
+/** The compile cache has the sources under their real paths. */
+const LINKED = ['src', 'node_modules'];
 const DEFAULT_PORT = /(?<=_PORT:-|PORT_BASE \|\| )808\d/g;
 /** Three nodes, and a swarm's port for read replicas. */
 const PORTS = 4;
@@ -47,8 +49,9 @@ export class Clone implements Deployment {
     const CLUSTER_TOKEN = 'the-token-of-this-clone';
     this.constants = { CLUSTER_TOKEN, COMPOSE_PROJECT_NAME: this.name, STACK: this.name };
     if (target === 'swarm') this.constants = { ...this.constants, API_TOKEN };
-    for (const name of PROJECT_FILES) fs.cpSync(name, join(this.path, name), { recursive: true });
-    fs.symlinkSync(resolve('node_modules'), join(this.path, 'node_modules'));
+    for (const name of PROJECT_FILES.filter((name) => !LINKED.includes(name)))
+      fs.cpSync(name, join(this.path, name), { recursive: true });
+    for (const name of LINKED) fs.symlinkSync(resolve(name), join(this.path, name));
     fs.mkdirSync(join(this.path, 'bin'));
     for (const name of FILES_WITH_DEFAULTS) {
       const source = fs

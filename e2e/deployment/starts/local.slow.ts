@@ -1,5 +1,7 @@
 /** The rows of the table of starts that run local processes: `make up` without Docker, and the demo. */
 import assert from 'node:assert/strict';
+import * as fs from 'node:fs';
+import { join, resolve } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { CommandRun, type Ended } from '../../../harness/support/command.ts';
 import { isInDepth } from '../../../harness/support/depth.ts';
@@ -8,6 +10,7 @@ import { Clone } from './clone.ts';
 import { assertSucceeded, type Settings, type Source, testRow } from './table.ts';
 
 const CLI = 'node src/cli.ts';
+const COMPILE_CACHE = resolve('node_modules/.cache/v8');
 
 /** Runs `replicated-log demo`, whose `--port` takes the place of `PORT_BASE` on the command line. */
 class DemoClone extends Clone {
@@ -55,6 +58,10 @@ class DemoClone extends Clone {
 
 function withoutDocker<Created extends Clone>(t: TestContext, clone: Created): Created {
   clone.addProgram('docker', 'exit 1');
+  // Without a shared cache, each node of each test would compile all sources.
+  fs.mkdirSync(COMPILE_CACHE, { recursive: true });
+  fs.mkdirSync(join(clone.path, '.cluster'));
+  fs.symlinkSync(COMPILE_CACHE, join(clone.path, '.cluster/compile-cache'));
   t.after(async () => {
     await clone.stop();
     clone.removeFiles();

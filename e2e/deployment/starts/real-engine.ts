@@ -1,5 +1,7 @@
 /** Clones for a real Docker engine. */
 import { execFileSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { waitFor } from '../../../harness/support/wait.ts';
 import { Clone } from './clone.ts';
@@ -11,6 +13,9 @@ export function docker(...args: string[]): string {
 /** The clone's cluster, volumes and images are removed after the test. */
 export async function createRealClone(t: TestContext, target: 'up' | 'swarm'): Promise<Clone> {
   const clone = new Clone(target, await Clone.reservePorts());
+  // A build does not follow links.
+  fs.unlinkSync(join(clone.path, 'src'));
+  fs.cpSync('src', join(clone.path, 'src'), { recursive: true });
   t.after(async () => {
     await clone.stop();
     // A swarm removes its containers a moment after their tasks.
