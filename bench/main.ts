@@ -59,8 +59,7 @@ async function runScenario({ name, shows }: Scenario): Promise<ScenarioResult> {
   const begun = performance.now();
   const script = new URL('scenario-process.ts', import.meta.url);
   const args = [name, JSON.stringify(Object.entries(peers))];
-  // Without `tsx`, which distorts the figures.
-  const child = fork(script, args, { execArgv: [] });
+  const child = fork(script, args);
   let result: ScenarioResult = { name, shows, failure: 'its process has exited', outcome: null };
   child.once('message', (report: Partial<ScenarioResult>) => {
     result = { ...result, ...report };

@@ -34,7 +34,7 @@ export const settings = {
   bun: env.BUN || 'bun',
   /** The interpreter of the `python` scenario, for our client and for Celery. */
   python: env.PYTHON || 'python3',
-  /** The command that runs the servers: node, or Bun. It omits `tsx`, which distorts the figures. */
+  /** The command that runs the servers: node, or Bun. */
   runtime: env.RUNTIME === undefined ? [process.execPath] : RUNTIME,
   path: [env.PATH, ...listServerDirectories()].join(':'),
   /** The disk scenarios write to this directory. */

@@ -91,8 +91,8 @@ describe('the image', () => {
         const [, text = ''] = textOf('Dockerfile').match(/^HEALTHCHECK .*?CMD (\[.*?\])$/ms) ?? [];
         const json = text.replaceAll('\\\n', '').replaceAll('/app/', `${join(ROOT, '.')}/`);
         const [, ...args]: string[] = JSON.parse(json);
-        const line = [process.execPath, '--import', import.meta.resolve('tsx'), ...args];
-        const env = { PORT: String(port), TMPDIR, TSX_DISABLE_CACHE: '1', NODE_V8_COVERAGE: '' };
+        const line = [process.execPath, ...args];
+        const env = { PORT: String(port), TMPDIR, NODE_V8_COVERAGE: '' };
         const { code, errors } = await new CommandRun(t, line, env).ended;
         assert.doesNotMatch(errors, /Error/);
         return code;

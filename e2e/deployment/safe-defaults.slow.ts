@@ -159,7 +159,7 @@ it('the entrypoint of the image exits with 78 instead of hiding the log in its v
       JSON.stringify(new URL(`../../deploy/image/${path}`, import.meta.url)),
     );
   fs.writeFileSync(join(root, 'entrypoint.mts'), source);
-  const line = [process.execPath, '--import', 'tsx', join(root, 'entrypoint.mts'), 'master'];
+  const line = [process.execPath, join(root, 'entrypoint.mts'), 'master'];
   // A node that passes the check must end too.
   const { code, errors } = await new CommandRun(t, line, { PORT: 'none' }).ended;
   assert.equal(code, 78);

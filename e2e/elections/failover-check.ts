@@ -5,7 +5,7 @@
  * are unavailable for too long.
  *
  *   WHERE=docker|local  where the cluster runs; default: Docker if an engine is available
- *   RUNTIME="bun"       the runtime for local nodes; default: node with tsx
+ *   RUNTIME="bun"       the runtime for local nodes; default: node
  */
 import { check, dockerIfAvailable } from '../../harness/failover/check.ts';
 import { runFailover } from './scenarios/failover.ts';

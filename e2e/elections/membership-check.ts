@@ -4,7 +4,7 @@
  * under the same conditions as `failover-check.ts`.
  *
  *   WHERE=docker|local  where the cluster runs; default: local
- *   RUNTIME="bun"       the runtime for local nodes; default: node with tsx
+ *   RUNTIME="bun"       the runtime for local nodes; default: node
  */
 import { check } from '../../harness/failover/check.ts';
 import { runMembership } from './scenarios/membership.ts';

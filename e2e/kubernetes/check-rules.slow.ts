@@ -13,7 +13,7 @@ async function runCheck(t: TestContext, env: Record<string, string>) {
   const stub = `#!/bin/sh\necho "$*" >>${bin}/calls\ncase "$*" in *' apply '*) exit 1;; esac\n`;
   fs.writeFileSync(`${bin}/kubectl`, stub, { mode: 0o755 });
   fs.writeFileSync(`${bin}/calls`, '');
-  const line = [process.execPath, '--import', 'tsx', 'e2e/kubernetes/check/main.ts'];
+  const line = [process.execPath, 'e2e/kubernetes/check/main.ts'];
   const PATH = `${bin}:${process.env.PATH}`;
   const ended = await new CommandRun(t, line, { PATH, ONLY: '', ...env }).ended;
   return { ...ended, calls: fs.readFileSync(`${bin}/calls`, 'utf8').split('\n').slice(0, -1) };

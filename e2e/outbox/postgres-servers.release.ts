@@ -47,7 +47,7 @@ describe('the Postgres of the tests', { skip: skipWithoutPgBouncer }, () => {
       const owner = { after() {} };
       const postgres = await startPostgres(owner);
       console.log(postgres.url, (await startPgBouncer(owner, postgres)).url);`;
-    const line = [process.execPath, '--import=tsx', '--input-type=module', '-e', program];
+    const line = [process.execPath, '--input-type=module', '-e', program];
     const run = new CommandRun(t, line, {});
     await waitFor('the servers', () => {
       assert.equal(run.child.exitCode, null, run.errors);

@@ -1,4 +1,4 @@
-/** Runs the given TypeScript program as one bundle, in which a simulation is faster than under `tsx`. */
+/** Runs the given TypeScript program as one bundle, in which a simulation is faster than in separate modules. */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
