@@ -45,6 +45,19 @@ install_kustomize() {
     echo 'kustomize could not be installed, so the tests of the Kubernetes manifests are skipped.'
 }
 
+# The tests let Compose resolve its files, which needs no engine. Docker finds a plugin only in its own folders.
+compose_home=${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/replicated-log/compose
+PATH=$PATH:$compose_home/bin
+install_compose() {
+  local plugins=${DOCKER_CONFIG:-${HOME:-/tmp}/.docker}/cli-plugins
+  if docker compose version 2>/dev/null; then return; fi
+  command -v micromamba &&
+    limit 300 micromamba create -y -q -p "$compose_home" --override-channels -c conda-forge docker-cli docker-compose &&
+    mkdir -p "$plugins" && ln -sf "$(find "$compose_home" -type f -name docker-compose -print -quit)" "$plugins/" &&
+    docker compose version ||
+    echo 'Compose could not be installed, so the tests of the Compose files are skipped.'
+}
+
 # The Python client's types and style are checked by pinned versions, because new ones add rules.
 python_tools_home=${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/replicated-log/python-tools
 PATH=$PATH:$python_tools_home/bin
@@ -97,5 +110,5 @@ install_tools() {
   install_debian promtool:prometheus "${CHROMIUM:-chromium-headless-shell}:chromium-headless-shell" zsh:zsh ps:procps \
     '/usr/lib/postgresql/*/bin/initdb:postgresql' pgbouncer:pgbouncer curl:curl jq:jq \
     mkfs.ext4:e2fsprogs mkfs.xfs:xfsprogs mkfs.btrfs:btrfs-progs "$@" &&
-    install_kustomize && install_python_tools && install_python_apps && install_runtimes
+    install_kustomize && install_compose && install_python_tools && install_python_apps && install_runtimes
 }
