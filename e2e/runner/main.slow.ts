@@ -1,22 +1,47 @@
 /** The runner's exit code, reruns and summary. */
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { pathToFileURL } from 'node:url';
 import { CommandRun } from '../../harness/support/command.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
 
-const RUNNER = 'harness/runner/start.mjs';
+const RUNNER = resolve('harness/runner/start.mjs');
 const FIXTURE = 'e2e/runner/fixtures/scripted.ts';
 
 /** Runs the fixture. `unused` is the part of the script that no run has reached. */
-async function runScript(t: TestContext, script: string, env = {}) {
+async function runScript(
+  t: TestContext,
+  script: string,
+  env = {},
+  line = [process.execPath, RUNNER, FIXTURE],
+) {
   const SCRIPT = join(newDirectory(t), 'script');
   writeFileSync(SCRIPT, script);
-  const run = new CommandRun(t, [process.execPath, RUNNER, FIXTURE], { SCRIPT, ...env });
+  const run = new CommandRun(t, line, { SCRIPT, ...env });
   const { code, output } = await run.ended;
   const summary = output.trim().split('\n\n').at(-1);
   return { code, summary, unused: readFileSync(SCRIPT, 'utf8') };
+}
+
+/**
+ * Runs a folder of three quick files. The second is the fixture. The third requires the process of the first,
+ * but not its clock.
+ */
+function runFolder(t: TestContext, script: string, env = {}) {
+  const project = newDirectory(t);
+  const files = {
+    a: "it('passes', () => { globalThis.isShared = true; Date.now = () => 0; });",
+    b: `await import('${pathToFileURL(FIXTURE)}');`,
+    c: "it('shares the process', (t) => t.assert.ok(globalThis.isShared && Date.now()));",
+  };
+  mkdirSync(join(project, 'test'));
+  writeFileSync(join(project, 'package.json'), '{"type":"module"}');
+  for (const [name, code] of Object.entries(files))
+    writeFileSync(join(project, `test/${name}.test.ts`), `import { it } from 'node:test'; ${code}`);
+  const line = ['sh', '-c', 'cd "$0" && exec "$@"', project, process.execPath, RUNNER, 'test'];
+  return runScript(t, script, env, line);
 }
 
 describe('the test runner', { concurrency: 3 }, () => {
@@ -55,4 +80,36 @@ describe('the test runner', { concurrency: 3 }, () => {
       assert.deepEqual(outcome, { code: 1, summary, unused: 'pass' });
     });
   }
+});
+
+describe('a folder of quick tests', { concurrency: 3 }, () => {
+  it('runs in one process, and restores the global functions after each file', async (t) => {
+    const summary = '4 passed, 0 failed, 1 skipped';
+    assert.deepEqual(await runFolder(t, 'pass fail'), { code: 0, summary, unused: 'fail' });
+  });
+
+  it('is rerun whole, and lists only the flaky file', async (t) => {
+    const summary = 'flaky: test/b.test.ts\n4 passed, 0 failed, 1 skipped';
+    assert.deepEqual(await runFolder(t, 'fail pass'), { code: 0, summary, unused: '' });
+  });
+
+  for (const [word, what] of Object.entries({
+    fail: 'has a failing test',
+    throw: 'throws on import',
+    'exit-early': 'ends the process with 0 on import',
+    exit: 'ends the process with 0 in a test',
+    'exit-late': 'ends the process with 0 after a whole suite',
+    violate: 'hides a violation of openapi.yaml',
+  })) {
+    it(`exits with 1, and names only the file that ${what}`, async (t) => {
+      const { code, summary = '' } = await runFolder(t, `${word} ${word}`);
+      assert.deepEqual([code, summary.split('\n').slice(0, -1)], [1, ['failed: test/b.test.ts']]);
+    });
+  }
+
+  it('names the file that hangs', async (t) => {
+    const summary = 'hung: no test of test/b.test.ts has ended for 5 s';
+    const outcome = await runFolder(t, 'loop pass', { TEST_SECONDS_MAX: '5' });
+    assert.deepEqual(outcome, { code: 1, summary, unused: 'pass' });
+  });
 });

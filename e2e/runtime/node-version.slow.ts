@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { CommandRun } from '../../harness/support/command.ts';
-import { isBun, programOf } from '../../harness/support/runtime.ts';
+import { isBun, sourceProgramOf } from '../../harness/support/runtime.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const sourceOf = (path: string) => readFileSync(join(ROOT, path), 'utf8');
@@ -21,7 +21,7 @@ describe('a Node version that is too old', () => {
 
   for (const entry of ['master', 'secondary', 'cli'] as const) {
     it(`makes src/${entry}.ts exit with 78`, { skip: isBun && 'Bun is not Node' }, async (t) => {
-      const { command, env } = programOf(entry);
+      const { command, env } = sourceProgramOf(entry);
       const NODE_OPTIONS = `--import=data:text/javascript,${encodeURIComponent(OLD)}`;
       const run = new CommandRun(t, command, { ...env, NODE_OPTIONS });
       const { code, output, errors } = await run.ended;

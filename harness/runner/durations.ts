@@ -1,22 +1,23 @@
-/** How long the slow test files take. They start first, so that none runs alone at the end. */
+/** How long the slow jobs take. They start first, so that none runs alone at the end. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import type { FileResult } from './run-file.ts';
+import type { Job } from './jobs.ts';
+import type { JobResult } from './run-job.ts';
 
 const PATH = new URL('durations.json', import.meta.url);
-/** The order of shorter files does not matter. */
+/** The order of shorter jobs does not matter. */
 const RECORDED_SECONDS_MIN = 5;
 
 const SECONDS: Record<string, number> = JSON.parse(readFileSync(PATH, 'utf8'));
 
-export function sortLongestFirst(files: readonly string[]): string[] {
-  return files.toSorted((a, b) => (SECONDS[b] ?? 0) - (SECONDS[a] ?? 0));
+export function sortLongestFirst(jobs: readonly Job[]): Job[] {
+  return jobs.toSorted((a, b) => (SECONDS[b.name] ?? 0) - (SECONDS[a.name] ?? 0));
 }
 
-/** Replaces the durations of these files. */
-export function recordDurations(results: readonly FileResult[]): void {
-  for (const { file, seconds } of results) SECONDS[file] = Math.round(seconds);
+/** Replaces the durations of these jobs. */
+export function recordDurations(results: readonly JobResult[]): void {
+  for (const { name, seconds } of results) SECONDS[name] = Math.round(seconds);
   const slow = Object.entries(SECONDS).filter(
-    ([file, seconds]) => seconds >= RECORDED_SECONDS_MIN && existsSync(file),
+    ([name, seconds]) => seconds >= RECORDED_SECONDS_MIN && existsSync(name),
   );
   writeFileSync(PATH, `${JSON.stringify(Object.fromEntries(slow.sort()), null, 2)}\n`);
 }

@@ -10,7 +10,8 @@ import { checkResponse } from '../../harness/openapi/responses.ts';
 import { listen } from '../../harness/server/http/listen.ts';
 import { request } from '../../harness/support/http/client.ts';
 import { EventReader } from '../../harness/support/http/events.ts';
-import { realPorts, schemaViolations } from '../../harness/support/http/response-validation.ts';
+import { realPorts } from '../../harness/support/http/response-validation.ts';
+import { schemaViolations } from '../../harness/support/http/schema-violations.ts';
 import { validatingFetch } from '../../harness/support/http/validating-fetch.ts';
 
 interface TestResponse {

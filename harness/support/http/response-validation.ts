@@ -1,7 +1,6 @@
 /**
  * Validates every response that a test gets from a real node against `openapi.yaml`. Real nodes
- * register their ports here; fakes are not validated. A violation also fails the process at exit,
- * so that a test that expects its requests to fail cannot hide it.
+ * register their ports here; fakes are not validated.
  */
 import type { IncomingMessage } from 'node:http';
 import type { Pointer } from '../../openapi/document.ts';
@@ -12,17 +11,10 @@ import {
   nameOf,
   type ResponseHead,
 } from '../../openapi/responses.ts';
+import { schemaViolations } from './schema-violations.ts';
 
 /** The ports that real nodes listen on. */
 export const realPorts = new Set<number>();
-
-/** The violations so far. */
-export const schemaViolations: unknown[] = [];
-process.on('exit', () => {
-  if (schemaViolations.length === 0) return;
-  for (const error of schemaViolations) console.error(error);
-  process.exitCode = 1;
-});
 
 /** A validator for complete responses from this port; a no-op unless a real node listens there. */
 export function responseValidator(port: number): (head: ResponseHead, body: string) => void {

@@ -57,8 +57,8 @@ export const SMALL_DISK: Runtime<NodeProcess> = {
   spawn(entry, environment) {
     const { command, env } = programOf(entry);
     const limited = ['sh', '-c', 'ulimit -f 512; exec "$@"', 'sh', ...command];
-    // The files of the coverage and of the loader's cache would exceed the limit too.
-    const withoutFiles = { ...env, NODE_V8_COVERAGE: '', TSX_DISABLE_CACHE: '1' };
+    // The files of the coverage would exceed the limit too.
+    const withoutFiles = { ...env, NODE_V8_COVERAGE: '' };
     return new NodeProcess({ command: limited, env: withoutFiles }, environment);
   },
 };

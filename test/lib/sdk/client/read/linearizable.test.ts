@@ -1,7 +1,7 @@
 /** Linearizable reads fail over and retry until a node confirms them or `waitMs` passes. */
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
-import { describe, it, type TestContext } from 'node:test';
+import { beforeEach, describe, it, type TestContext } from 'node:test';
 import {
   clientOf,
   collected,
@@ -54,8 +54,9 @@ const unconfirmed = rejectWith(503, 'not-linearizable', {}, { 'retry-after': '60
 /** A secondary of a fixed master. */
 const unsupported = rejectWith(400, 'bad-request');
 
+beforeEach((t) => disableMasterSearch(t as TestContext));
+
 function nodesOf(t: TestContext, ...handlers: Handler[]) {
-  disableMasterSearch(t);
   return Promise.all(handlers.map((respond) => fakeNode(t, respond)));
 }
 

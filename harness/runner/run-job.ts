@@ -1,53 +1,72 @@
-/** Runs one test file in a process of its own, and collects its results. */
+/** Runs the test files of a job in a new process, and collects their results. */
 import { resolve } from 'node:path';
 import { run } from 'node:test';
 import type { TestEvent } from 'node:test/reporters';
 import { inspect } from 'node:util';
+import type { Job } from './jobs.ts';
 
+const TOGETHER = resolve(import.meta.dirname, 'together.ts');
 /** The totals with which `node:test` ends a run. */
 const TOTAL = /^(?:tests|suites|pass|fail|cancelled|skipped|todo|duration_ms) [\d.]+$/;
 
-export interface FileResult {
+export interface Failure {
+  /** The job's name if its process has failed after the last file. */
   readonly file: string;
+  /** The name and the error of the test. */
+  readonly text: string;
+}
+
+export interface JobResult {
+  readonly name: string;
   readonly seconds: number;
   readonly passed: number;
   /** The name and the reason of each skipped test. */
   readonly skipped: readonly string[];
-  /** The name and the error of each failed test. */
-  readonly failures: readonly string[];
+  readonly failures: readonly Failure[];
   readonly diagnostics: readonly string[];
 }
 
-export async function runFile(file: string): Promise<FileResult> {
+export async function runJob({ name, files }: Job): Promise<JobResult> {
   const begin = performance.now();
+  const isShared = files.length > 1;
+  const entry = isShared ? TOGETHER : resolve(name);
   const skipped: string[] = [];
-  const failures: string[] = [];
+  const failures: Failure[] = [];
   const diagnostics: string[] = [];
   const path: string[] = [];
+  /** In a shared process, each file is one suite at the top level. */
+  const unfinishedFiles = isShared ? [...files] : [];
   let passed = 0;
   let unfinished = 0;
   let title = 'none';
-  const watchdog = startWatchdog(file, () => title);
-  for await (const { type, data } of run({ files: [resolve(file)] }) as AsyncIterable<TestEvent>) {
+  const findFile = () => unfinishedFiles[0] ?? name;
+  const fail = (text: string) => failures.push({ file: findFile(), text });
+  const watchdog = startWatchdog(findFile, () => title);
+  const events = run({ files: [entry], argv: isShared ? files : [] }) as AsyncIterable<TestEvent>;
+  for await (const { type, data } of events) {
     if (type === 'test:stdout' || type === 'test:stderr') process.stdout.write(data.message);
     if (type === 'test:diagnostic' && !TOTAL.test(data.message)) diagnostics.push(data.message);
     if (type === 'test:start') path.splice(data.nesting, path.length, data.name);
     if (type !== 'test:enqueue' && type !== 'test:pass' && type !== 'test:fail') continue;
     // Node reports the process itself as a test with the file's name.
-    const isProcess = resolve(data.name) === resolve(file);
-    if (data.nesting === 0 && !isProcess) unfinished += type === 'test:enqueue' ? 1 : -1;
+    const isProcess = resolve(data.name) === entry;
+    const isTopLevel = data.nesting === 0 && !isProcess;
+    if (isTopLevel) unfinished += type === 'test:enqueue' ? 1 : -1;
     if (type === 'test:enqueue') continue;
     watchdog.refresh();
-    title = [...path.slice(0, data.nesting), data.name].join(' > ');
+    title = [...path.slice(0, data.nesting), isProcess ? findFile() : data.name].join(' > ');
     if (data.skip || data.todo) skipped.push(`${title} (${data.skip || data.todo})`);
-    else if (type === 'test:fail') failures.push(...formatFailure(title, data.details.error));
-    else if (isProcess) failures.push('the process exited before any test had ended');
+    else if (type === 'test:fail') formatFailure(title, data.details.error).forEach(fail);
+    else if (isProcess) fail('the process exited before any test had ended');
     else if (data.details.type !== 'suite') passed += 1;
+    if (isTopLevel && data.name === unfinishedFiles[0]) unfinishedFiles.shift();
   }
   clearTimeout(watchdog);
-  if (unfinished > 0 && failures.length === 0) failures.push(`the process exited after: ${title}`);
+  const hasExitedEarly = unfinished > 0 || unfinishedFiles.length > 0;
+  if (hasExitedEarly && failures.at(-1)?.file !== findFile())
+    fail(`the process exited in ${findFile()}, after: ${title}`);
   const seconds = (performance.now() - begin) / 1000;
-  return { file, seconds, passed, skipped, failures, diagnostics };
+  return { name, seconds, passed, skipped, failures, diagnostics };
 }
 
 /** Empty for a suite that failed only because a test in it did. */
@@ -60,11 +79,11 @@ function formatFailure(title: string, error: Error & { failureType?: string }): 
  * Ends the whole run unless the timer is refreshed; `endTogether` then kills its processes. A rerun would double the
  * wait, so the limit is far above the slowest test on a busy machine.
  */
-function startWatchdog(file: string, readLastTitle: () => string): NodeJS.Timeout {
+function startWatchdog(findFile: () => string, readLastTitle: () => string): NodeJS.Timeout {
   const secondsMax = Number(process.env.TEST_SECONDS_MAX || 20 * 60);
   return setTimeout(() => {
     console.log(`\nthe last test that ended: ${readLastTitle()}`);
-    console.log(`\nhung: no test of ${file} has ended for ${secondsMax} s`);
+    console.log(`\nhung: no test of ${findFile()} has ended for ${secondsMax} s`);
     process.exit(1);
   }, secondsMax * 1000);
 }

@@ -1,0 +1,25 @@
+/** Which test files share a process. */
+import { posix } from 'node:path';
+
+/** The test files of one process. */
+export interface Job {
+  /** Its only file, or the folder of its files with a final slash. */
+  readonly name: string;
+  readonly files: readonly string[];
+}
+
+/** The tests in these folders change globals, so each file needs its own process. */
+const UNSHARED = ['test/lib/ui/'];
+
+/** The files of each folder in `test/` share a process, because starting one costs more than most of them. */
+export function planJobs(files: readonly string[]): Job[] {
+  return [...Map.groupBy(files, findSharedName)].map(([name, files]) => ({
+    name: files.length > 1 ? name : files.join(),
+    files,
+  }));
+}
+
+function findSharedName(file: string): string {
+  const folder = `${posix.dirname(file)}/`;
+  return file.startsWith('test/') && !UNSHARED.includes(folder) ? folder : file;
+}
