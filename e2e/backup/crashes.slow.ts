@@ -4,15 +4,10 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
-import {
-  appendBatches,
-  backUp,
-  copyDirectory,
-  newBackupPath,
-  startBackup,
-} from '../../harness/backup/support.ts';
+import { appendBatches, backUp, newBackupPath, startBackup } from '../../harness/backup/support.ts';
 import { runCommand } from '../../harness/support/command.ts';
 import { isInDepth } from '../../harness/support/depth.ts';
+import { copyDirectory } from '../../harness/support/directory.ts';
 import { messages } from '../../harness/support/http/client.ts';
 import { ConsumerAt } from '../../harness/support/http/consumers.ts';
 import { startCluster } from '../../harness/support/nodes/local.ts';

@@ -10,9 +10,10 @@ import {
   replaceSurvivor,
   waitUntilReady,
 } from '../../harness/backup/busy-application.ts';
-import { backUp, copyDirectory, newBackupPath, runRestore } from '../../harness/backup/support.ts';
+import { backUp, newBackupPath, runRestore } from '../../harness/backup/support.ts';
 import { skip } from '../../harness/python/support.ts';
 import { runCommand } from '../../harness/support/command.ts';
+import { copyDirectory } from '../../harness/support/directory.ts';
 import { health } from '../../harness/support/http/client.ts';
 import type { Member } from '../../harness/support/nodes/local.ts';
 import { waitFor } from '../../harness/support/wait.ts';

@@ -1,7 +1,7 @@
 /** Every example in the baseline's manual still works, and prints the documented output. */
 import { it, type TestContext } from 'node:test';
 import { examplesOf } from '../../harness/manual/examples.ts';
-import { isRunnable, runPage } from '../../harness/manual/page-runner.ts';
+import { isRunnableHere, runPage } from '../../harness/manual/page-runner.ts';
 import { PAGES, textOf } from '../../harness/manual/pages.ts';
 import type { Check } from '../../harness/releases/differences.ts';
 import {
@@ -32,11 +32,11 @@ const withWildcards = (text: string) =>
 
 /** The runnable examples of a page, without their line numbers. */
 function fingerprint(text: string): string {
-  const examples = examplesOf(text).filter(isRunnable);
+  const examples = examplesOf(text).filter(isRunnableHere);
   return JSON.stringify(examples.map(({ line: _, ...example }) => example));
 }
 
-/** The pages whose examples have changed. `e2e/manual/commands.slow.ts` runs the current ones. */
+/** The pages whose examples have changed. `e2e/manual/commands.release.ts` runs the current ones. */
 function listChangedPages(): string[] {
   const current = new Set(['', ...PAGES.map(textOf)].map(fingerprint));
   return releasedPaths(BASELINE, '.md').filter(

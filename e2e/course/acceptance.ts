@@ -4,7 +4,7 @@
  *
  *   WHERE=docker|local  where the cluster runs; default: Docker if an engine is available
  *   MINIMAL=1           checks `examples/minimal/` instead of the product
- *   RUNTIME="bun"       the runtime for local nodes; default: node with tsx
+ *   RUNTIME="bun"       the runtime for local nodes; default: node
  */
 
 import assert from 'node:assert/strict';
@@ -14,13 +14,14 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { compose } from '../../harness/chaos/clusters/engine.ts';
+import { Cluster as CourseCluster } from '../../harness/course/cluster.ts';
 import { dockerIfAvailable } from '../../harness/failover/check.ts';
 import { TestCluster } from '../../harness/support/nodes/checked-cluster.ts';
 import { PROCESSES } from '../../harness/support/nodes/node-process.ts';
 import { freePorts } from '../../harness/support/nodes/port.ts';
 import { choiceIn, isOn } from '../../harness/support/settings.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-import { Cluster as CourseCluster, MINIMAL } from './cluster.ts';
+import { MINIMAL } from './implementations.ts';
 import { connectToMinimal, connectToProduct, type NodeClient } from './node-clients.ts';
 
 type Name = 'master' | 's1' | 's2';

@@ -1,9 +1,10 @@
 /** The product and `examples/minimal/` store the text that a client sent, or reject the request. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { startCluster } from '../../harness/course/cluster.ts';
 import { NOT_TEXT } from '../../harness/support/not-text.ts';
 import { DEADLINE_MS } from '../../harness/support/wait.ts';
-import { MINIMAL, PRODUCT, startCluster } from './cluster.ts';
+import { MINIMAL, PRODUCT } from './implementations.ts';
 
 const APPEND = '{"message":"a"}';
 const ONE_SECONDARY = { secondaries: ['s1'] };

@@ -1,8 +1,9 @@
 /** Failures beyond the course, in which `examples/minimal/` goes wrong and the product does not. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { type Implementation, startCluster } from '../../harness/course/cluster.ts';
 import { DEADLINE_MS } from '../../harness/support/wait.ts';
-import { type Implementation, MINIMAL, PRODUCT, startCluster } from './cluster.ts';
+import { MINIMAL, PRODUCT } from './implementations.ts';
 
 const OPTIONS = { concurrency: 2, timeout: 10 * DEADLINE_MS };
 

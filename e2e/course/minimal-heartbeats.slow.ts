@@ -9,7 +9,7 @@ import { freePort } from '../../harness/support/nodes/port.ts';
 import { LONG_TIMEOUTS } from '../../harness/support/nodes/timeouts.ts';
 import { NEVER_MS } from '../../harness/support/time.ts';
 import { DEADLINE_MS, waitFor } from '../../harness/support/wait.ts';
-import { MINIMAL } from './cluster.ts';
+import { MINIMAL } from './implementations.ts';
 
 const OPTIONS = { concurrency: 2, timeout: 10 * DEADLINE_MS };
 /** The waits are random, up to 24 days. */

@@ -1,4 +1,4 @@
-/** Runs the excerpts of docs/build/jobs.md. `commands.slow.ts` runs its program and its commands. */
+/** Runs the excerpts of docs/build/jobs.md. `commands.release.ts` runs its program and its commands. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { Cron } from 'croner';

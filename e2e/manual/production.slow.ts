@@ -1,4 +1,4 @@
-/** Follows docs/operate/production.md with the tarball. `production-year.slow.ts` adds an application. */
+/** Follows docs/operate/production.md with the tarball. `production-year.release.ts` adds an application. */
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';

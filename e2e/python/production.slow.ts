@@ -39,7 +39,7 @@ function findExample(library: string): string {
 }
 
 function runPython(t: TestContext, args: readonly string[], env: NodeJS.ProcessEnv): CommandRun {
-  return new CommandRun(t, [APP_PYTHON, '-B', ...args], { PYTHONPATH, ...env });
+  return new CommandRun(t, [APP_PYTHON, ...args], { PYTHONPATH, ...env });
 }
 
 describe("the manual's production worker", { skip: skip || skipWithoutPostgres }, () => {

@@ -11,6 +11,7 @@ import {
   waitForMessages,
 } from '../../harness/support/http/client.ts';
 import { openRaw, rawAppend } from '../../harness/support/http/raw.ts';
+import { openStream } from '../../harness/support/http/replication-stream.ts';
 import { ENDLESS_DRAIN, stopWithoutDrain } from '../../harness/support/nodes/drain.ts';
 import { type Environment, NodeProcess, processes } from '../../harness/support/nodes/processes.ts';
 import { isBun, programOf } from '../../harness/support/runtime.ts';
@@ -162,5 +163,12 @@ describe('shutdown', () => {
     await health(master);
     await stopWithoutDrain(master);
     await idle.closed();
+  });
+
+  it('closes the replication streams of a secondary immediately', async (t) => {
+    const node = await processes.startSecondary(t, ENDLESS_DRAIN);
+    const connection = await openStream(t, node);
+    await stopWithoutDrain(node);
+    await connection.closed();
   });
 });

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { backUp, copyDirectory, removeMark, runRestore } from '../../harness/backup/support.ts';
+import { backUp, removeMark, runRestore } from '../../harness/backup/support.ts';
 import { runCommand } from '../../harness/support/command.ts';
-import { newDirectory } from '../../harness/support/directory.ts';
+import { copyDirectory, newDirectory } from '../../harness/support/directory.ts';
 import { health, untilHealth } from '../../harness/support/http/client.ts';
 import { openStorage } from '../../src/lib/server/storage/storage.ts';
 import type { Build } from './build.ts';

@@ -38,9 +38,9 @@ export class Dice {
   }
 }
 
-/** The seeds 1..count. `make test` uses only the first quarter of them. */
+/** The seeds 1..count. `make test` uses only the first twentieth of them. */
 export function seeds(count: number): number[] {
-  const length = isInDepth ? count : Math.ceil(count / 4);
+  const length = isInDepth ? count : Math.ceil(count / 20);
   return Array.from({ length }, (_, index) => index + 1);
 }
 

@@ -1,2 +1,2 @@
-/** Whether open-ended tests run in full, as in the release check, or only a sample, as in the gate. */
+/** Whether models, properties and large tables run whole, or only a sample. */
 export const isInDepth = process.env.TEST_ALL === '1';

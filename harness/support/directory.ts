@@ -1,5 +1,5 @@
 /** Temporary directories for tests. */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
@@ -9,4 +9,9 @@ export function newDirectory(t: TestContext): string {
   const directory = mkdtempSync(join(tmpdir(), 'node-'));
   t.after(() => rmSync(directory, { recursive: true, force: true }));
   return directory;
+}
+
+/** Copies a directory. Unlike `cp -r`, `cpSync` rejects the lock of a killed process. */
+export function copyDirectory(from: string, to: string): void {
+  cpSync(from, to, { recursive: true, filter: (name) => !name.endsWith('.sock') });
 }

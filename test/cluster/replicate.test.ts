@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { describe, it, type TestContext } from 'node:test';
+import { describe, it } from 'node:test';
 import {
   acks,
   frameOf,
@@ -8,21 +8,9 @@ import {
   replicate,
   request,
 } from '../../harness/support/http/client.ts';
-import { openRaw } from '../../harness/support/http/raw.ts';
-import { ENDLESS_DRAIN, stopWithoutDrain } from '../../harness/support/nodes/drain.ts';
+import { openStream } from '../../harness/support/http/replication-stream.ts';
 import { startSecondary } from '../../harness/support/nodes/local.ts';
-import { processes } from '../../harness/support/nodes/processes.ts';
 import { waitFor } from '../../harness/support/wait.ts';
-
-/** Opens a replication stream with one frame and these chunks, and waits for the first ack. */
-async function openStream(t: TestContext, node: { readonly port: number }, ...pieces: string[]) {
-  const head = 'POST /replicate HTTP/1.1\r\nHost: x\r\nContent-Type: application/x-ndjson\r\n';
-  const all = [`${JSON.stringify(frameOf(1, 'a'))}\n`, ...pieces];
-  const chunks = all.map((text) => `${text.length.toString(16)}\r\n${text}\r\n`).join('');
-  const connection = openRaw(t, node).send(`${head}Transfer-Encoding: chunked\r\n\r\n${chunks}`);
-  await connection.until('"length":1');
-  return connection;
-}
 
 describe('POST /replicate on a secondary', () => {
   it('acknowledges a single frame sent as a plain request, as by curl', async (t) => {
@@ -124,12 +112,5 @@ describe('POST /replicate on a secondary', () => {
     await waitFor('the length to settle', async () => (await health(node)).length === 1);
     await replicate(node, [frameOf(2, 'c')]);
     assert.deepEqual(await messages(node), ['a', 'c']);
-  });
-
-  it('closes its streams immediately on shutdown', async (t) => {
-    const node = await processes.startSecondary(t, ENDLESS_DRAIN);
-    const connection = await openStream(t, node);
-    await stopWithoutDrain(node);
-    await connection.closed();
   });
 });

@@ -15,13 +15,14 @@ const PAGE = 'docs/guarantees.md';
 /** The sections of that page that promise nothing, or only link to other pages. */
 const WITHOUT_GUARANTEES = ['guarantees', 'other-features', 'what-is-not-promised'];
 /** Matches a call that defines a test, and captures the test's name. */
-const TEST_CALL = /^ *(?:it|browserTest|defineCase|test)\(\s*(['"`])((?:(?!\1).)*)\1/gm;
+const TEST_CALL =
+  /^ *(?:it|browserTest|defineCase|describeScenarios|test)\(\s*(['"`])((?:(?!\1).)*)\1/gm;
 /** A template placeholder in a test name. */
 const VARIABLE = /\$\{[^}]*\}/;
 
 /** Whether the name in a test's source, which may contain placeholders, can expand to `name`. */
 function isNamed(source: string, name: string): boolean {
-  const parts = source.split(VARIABLE).map((part) => part.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'));
+  const parts = source.split(VARIABLE).map(RegExp.escape);
   return new RegExp(`^${parts.join('.+')}$`).test(name);
 }
 

@@ -1,4 +1,4 @@
-/** Checks that the guide quotes the shop's source. `commands.slow.ts` runs its commands. */
+/** Checks that the guide quotes the shop's source. `commands.release.ts` runs its commands. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { textOf } from '../../harness/manual/pages.ts';

@@ -1,20 +1,15 @@
 /** Checks that every link in the documentation points to an existing file and heading. */
 
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { describe, it } from 'node:test';
 import { anchorsOf, PAGES, ROOT, textOf } from '../../harness/manual/pages.ts';
-import { BASELINE, missingHistory } from '../../harness/releases/history.ts';
 
 const ALL = [...PAGES, 'CHANGELOG.md'];
 const INDEX = 'docs/README.md';
 /** A repository path in a code span. Patterns with `*` or `<...>` do not match. */
 const NAMED_FILE = /`((?:src|test|deploy|tools|python|bench|examples)\/[\w./-]+\.\w+)`/g;
-/** A message may name a section by its heading instead of its anchor. */
-const QUOTED_HEADING = /"([^"\n]+)" in (docs\/[\w/-]+\.md)/g;
-const COMMENT = /^\s*(\/?\*|\/\/|#)/;
 
 const withoutCode = (text: string) =>
   text
@@ -26,24 +21,6 @@ const withoutCode = (text: string) =>
 function linksOf(page: string): string[] {
   const links = [...withoutCode(textOf(page)).matchAll(/(?:\]\(|<img src=")([^)"\s]+)[)"]/g)];
   return links.map(([, link = '']) => link).filter((link) => !/^[a-z]+:/.test(link));
-}
-
-/** The lines of the product that name a page, in the working tree or at these commits. */
-function findLinesWithLinks(...commits: string[]): string[] {
-  const paths = ['src', 'python', 'openapi.yaml', 'deploy/*.sh', 'deploy/*.json'];
-  const args = ['grep', '-ahE', 'docs/.*\\.md', ...commits, '--', ...paths];
-  return execFileSync('git', args, { cwd: ROOT, encoding: 'utf8', maxBuffer: 2 ** 28 }).split('\n');
-}
-
-function assertPagesExist(lines: string[]): void {
-  const links = [...lines.join('\n').matchAll(/(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g)];
-  assert(links.length > 0);
-  for (const [link, page = '', anchor] of links) {
-    assert(existsSync(join(ROOT, page)), link);
-    assert(anchor === undefined || anchorsOf(page).includes(anchor), link);
-  }
-  for (const [mention, heading, page = ''] of lines.join('\n').matchAll(QUOTED_HEADING))
-    assert(textOf(page).includes(`# ${heading}\n`), mention);
 }
 
 describe('the documentation', () => {
@@ -70,15 +47,5 @@ describe('the documentation', () => {
   it('lists every page of the manual in its index', () => {
     const listed = [INDEX, ...linksOf(INDEX).map((link) => join('docs', link))];
     for (const page of PAGES) assert(!page.startsWith('docs/') || listed.includes(page), page);
-  });
-
-  it('has each page and heading that the sources name', { skip: missingHistory }, () => {
-    assertPagesExist(findLinesWithLinks());
-  });
-
-  it('has each page and heading that a message of the baseline names', {
-    skip: missingHistory,
-  }, () => {
-    assertPagesExist(findLinesWithLinks(BASELINE).filter((line) => !COMMENT.test(line)));
   });
 });

@@ -1,14 +1,18 @@
 /** The rules of test/README.md for `test/`, `e2e/` and `harness/`. */
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { describe, it } from 'node:test';
 import { selectFiles } from '../../harness/runner/selection.ts';
-import { readImports } from '../../harness/support/imports.ts';
+import { findImported, readImports } from '../../harness/support/imports.ts';
 
 const TEST_FILE = /\.(?:test|slow|release)\.ts$/;
 /** Their subjects are spread over several source files. */
 const FOLDERS_WITHOUT_SOURCES = ['test/lib/sdk/client/decide', 'test/lib/sdk/client/options'];
+/** It starts processes only with `RUNTIME` or `TEST_TLS`. */
+const LOCAL_NODES = 'harness/support/nodes/local.ts';
+const STARTS_PROCESSES =
+  /^import (?!type )[^;]*'(?:node:child_process|[./]*(?:src\/)?(?:testing|lib\/launcher\/server-process)\.ts)';/m;
 
 const findFeature = (file: string) => /^e2e\/[^/]+/.exec(file)?.[0];
 
@@ -29,6 +33,25 @@ describe('the layout of the tests', () => {
         if (feature === undefined || TEST_FILE.test(file)) continue;
         assert.equal(findFeature(importer), feature, `${importer} imports ${file}`);
       }
+    }
+  });
+
+  it('has no quick test that imports a way to start a process', () => {
+    const imports = new Map(['test', 'harness'].flatMap((root) => [...readImports(root)]));
+    imports.delete(LOCAL_NODES);
+    for (const [file, all] of imports)
+      imports.set(
+        file,
+        all.filter(({ isTypeOnly }) => !isTypeOnly),
+      );
+    const starters = [...imports.keys()].filter((file) =>
+      STARTS_PROCESSES.test(readFileSync(file, 'utf8')),
+    );
+    assert(starters.includes('harness/support/command.ts'));
+    for (const test of selectFiles('--quick')) {
+      const files = findImported(imports, [test]).add(test);
+      const found = starters.filter((file) => files.has(file));
+      assert.deepEqual(found, [], `${test} belongs in e2e/, because it uses ${found}`);
     }
   });
 

@@ -3,7 +3,7 @@ import { runCommand } from '../../../harness/support/command.ts';
 import { programOf } from '../../../harness/support/runtime.ts';
 import type { WorkerSettings } from './adapter.ts';
 import { JOBS } from './fixture.ts';
-import { runScenarios } from './runner.ts';
+import { describeScenarios } from './runner.ts';
 
 /** `$0` is the notes file, and `$@` the command. A script that hangs ends with its worker, which the test kills. */
 const SCRIPT = `echo $REPLICATED_LOG_SEQ >>"$0"
@@ -43,7 +43,7 @@ function formatFlags(settings: WorkerSettings): string[] {
   return flags;
 }
 
-runScenarios({
+describeScenarios('a command worker passes the shared scenarios', {
   kind: 'command',
   start: (t, url, settings, notes) =>
     runCommand(

@@ -10,8 +10,8 @@ import { RESET_SCENARIOS } from './reset-scenarios.ts';
 import { RESULT_SCENARIOS } from './result-scenarios.ts';
 import { SCENARIOS } from './scenarios.ts';
 
-export function runScenarios(adapter: Adapter): void {
-  describe(`a ${adapter.kind} worker`, { concurrency: 3 }, () => {
+export function describeScenarios(name: string, adapter: Adapter): void {
+  describe(name, { concurrency: 3 }, () => {
     for (const scenario of [
       ...SCENARIOS,
       ...DELAY_SCENARIOS,

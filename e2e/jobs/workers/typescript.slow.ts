@@ -2,11 +2,11 @@
 import { fileURLToPath } from 'node:url';
 import { CommandRun } from '../../../harness/support/command.ts';
 import { commandOf } from '../../../harness/support/runtime.ts';
-import { runScenarios } from './runner.ts';
+import { describeScenarios } from './runner.ts';
 
 const COMMAND = commandOf(fileURLToPath(new URL('typescript-worker.ts', import.meta.url)));
 
-runScenarios({
+describeScenarios('a JavaScript worker passes the shared scenarios', {
   kind: 'typescript',
   start: (t, url, settings, notes) =>
     new CommandRun(t, [...COMMAND, url, JSON.stringify(settings), notes], {}),

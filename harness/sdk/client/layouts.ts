@@ -34,7 +34,7 @@ export function useLaggingSecondary(): void {
   isLaggingFirst = true;
 }
 
-/** For tests that `lagging-secondary.slow.ts` repeats. By default, an append waits for all nodes. */
+/** For tests that `lagging-secondary.release.ts` repeats. By default, an append waits for all nodes. */
 export async function startNodes(
   t: TestContext,
   environment: Environment = {},

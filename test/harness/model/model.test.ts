@@ -13,6 +13,7 @@ import { search } from '../../../harness/model/checker/search.ts';
 import { formatTrace } from '../../../harness/model/checker/trace.ts';
 import { MEMBERSHIP_CHECKS } from '../../../harness/model/membership/checks.ts';
 import { RECOVERY_CHECKS } from '../../../harness/model/recovery/checks.ts';
+import { isInDepth } from '../../../harness/support/depth.ts';
 
 const CHECKS = [...RECOVERY_CHECKS, ...MEMBERSHIP_CHECKS];
 
@@ -28,6 +29,7 @@ const CHEAPEST: readonly (readonly [name: string, states: number])[] = [
   ['membership: a wiped member keeps its voter slot', 949],
   ['membership: bootstrap in which a promise does not store the list', 1295],
 ];
+const SAMPLE_STATES_MAX = 10_000;
 
 function findCheck(name: string): Check {
   return CHECKS.find((check) => check.name === name) ?? assert.fail(`no check is named '${name}'`);
@@ -59,6 +61,7 @@ function createCounter(last: number, forbidden = -1): Model {
 
 describe('the models', () => {
   for (const [name, states] of CHEAPEST) {
+    if (!isInDepth && states > SAMPLE_STATES_MAX) continue;
     const check = findCheck(name);
     it(`${name}: ${formatExpectation(check.expected)}`, () => {
       const result = runCheck(check);

@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { validateMutant } from '../../../harness/mutants/mutant.ts';
 import { MUTANTS } from '../../../harness/mutants/mutants.ts';
 import { readSeeds } from '../../../harness/mutants/recorded-seeds.ts';
-import { applyEdits } from '../../../harness/sdk/postgres/outbox-history/applications.ts';
+import { applyEdits } from '../../../harness/sdk/postgres/outbox-history/edits.ts';
 import { BUGS } from '../../../harness/sdk/postgres/outbox-history/planted-bugs.ts';
 import { INVARIANTS, type InvariantId } from '../../../harness/simulator/checks/invariant-ids.ts';
 

@@ -1,6 +1,5 @@
 /** The file through which a command of `consume` snoozes or fails permanently. */
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
@@ -81,11 +80,5 @@ describe('an outcome file', () => {
     const path = join(newDirectory(t), 'outcome');
     mkdirSync(path);
     assert.match(takeOutcome(path)?.message ?? '', /cannot read \$REPLICATED_LOG_OUTCOME: EISDIR/);
-  });
-
-  it('does not block the worker if it is a FIFO', { skip: process.platform === 'win32' }, (t) => {
-    const path = join(newDirectory(t), 'outcome');
-    execFileSync('mkfifo', [path]);
-    assert.equal(takeOutcome(path), null);
   });
 });

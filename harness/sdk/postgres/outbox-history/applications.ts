@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, symlinkSync } from 'node:fs';
+import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
@@ -12,23 +12,9 @@ import { newDirectory } from '../../../support/directory.ts';
 import { inherited } from '../../../support/runtime.ts';
 import { waitFor } from '../../../support/wait.ts';
 import type { Command, Report, Setup } from './application.ts';
+import { applyEdits, type Edit } from './edits.ts';
 
 const ROOT = fileURLToPath(new URL('../../../..', import.meta.url));
-
-/** Replaces a snippet, which must occur exactly once, in a file of `src/`. */
-export type Edit = readonly [file: string, text: string, replacement: string];
-
-/** Returns the edited sources by path, and changes no file. Throws if an edit does not match. */
-export function applyEdits(edits: readonly Edit[]): Map<string, string> {
-  const sources = new Map<string, string>();
-  for (const [file, text, replacement] of edits) {
-    const path = join(ROOT, 'src', file);
-    const parts = (sources.get(path) ?? readFileSync(path, 'utf8')).split(text);
-    assert.equal(parts.length - 1, 1, `${file} must have this text once: ${text}`);
-    sources.set(path, parts.join(replacement));
-  }
-  return sources;
-}
 
 /** Bundles the application with an edited copy of the outbox. Returns the path of the bundle. */
 export async function buildApplication(t: TestContext, edits: readonly Edit[]): Promise<string> {

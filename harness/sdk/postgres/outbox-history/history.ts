@@ -8,8 +8,9 @@ import { type Members, processes } from '../../../support/nodes/processes.ts';
 import { type Postgres, startPostgres, startReplica } from '../../../support/postgres.ts';
 import { waitFor } from '../../../support/wait.ts';
 import type { Command, HoldPoint } from './application.ts';
-import { Application, buildApplication, type Edit } from './applications.ts';
+import { Application, buildApplication } from './applications.ts';
 import { checkHistory, type Violation } from './checks.ts';
+import type { Edit } from './edits.ts';
 import { type Call, CREATE_RECORD, NEVER_MS, NOW_MS, WRITER } from './record.ts';
 
 export type Fault = (history: History) => Promise<void>;

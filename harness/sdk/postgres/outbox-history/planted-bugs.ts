@@ -1,6 +1,7 @@
 /** Bugs in a copy of the outbox, by the check that must fail. Each bug gets only the faults that it needs. */
-import type { Edit } from './applications.ts';
+
 import type { Check } from './checks.ts';
+import type { Edit } from './edits.ts';
 import * as faults from './faults.ts';
 import type { Fault } from './history.ts';
 

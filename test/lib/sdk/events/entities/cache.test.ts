@@ -1,7 +1,6 @@
 /** The cached state: what it saves, and when it must not be used. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { copyDirectory } from '../../../../../harness/backup/support.ts';
 import { listReadStarts } from '../../../../../harness/sdk/client/decide/support.ts';
 import { clientOf, collected, rejectWith } from '../../../../../harness/sdk/client/support.ts';
 import {
@@ -14,7 +13,7 @@ import {
   WALLET,
 } from '../../../../../harness/sdk/entities/support.ts';
 import { drain } from '../../../../../harness/sdk/events/support.ts';
-import { newDirectory } from '../../../../../harness/support/directory.ts';
+import { copyDirectory, newDirectory } from '../../../../../harness/support/directory.ts';
 import { startProxy } from '../../../../../harness/support/http/http-proxy.ts';
 import {
   newDiskCluster,

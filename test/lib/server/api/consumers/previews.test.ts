@@ -3,8 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { assertStatus, health, mustAppend } from '../../../../../harness/support/http/client.ts';
 import { ConsumerAt, idsOf } from '../../../../../harness/support/http/consumers.ts';
-import { startCluster } from '../../../../../harness/support/nodes/local.ts';
-import { kill } from '../../../../../harness/support/nodes/node-process.ts';
+import { kill, startCluster } from '../../../../../harness/support/nodes/local.ts';
 
 const TAGS = ['k:a', 'k:b', 'k:a'].map((key) => ['job', key]);
 const JOBS = { messages: ['m1', 'm2', 'm3'], tags: TAGS };

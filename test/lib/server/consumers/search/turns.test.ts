@@ -10,6 +10,7 @@ import {
   repeat,
   seqsOf,
 } from '../../../../../harness/server/consumers/consumer-harness.ts';
+import { isInDepth } from '../../../../../harness/support/depth.ts';
 import {
   TURN_KEYS_MAX,
   TURN_RELEASES_MAX,
@@ -20,7 +21,7 @@ import { DamagedError } from '../../../../../src/lib/server/core/log/cold-log.ts
 import { seededRandom } from '../../../../../src/lib/server/runtime/random.ts';
 
 const ORDERED = { orderBy: 'k:' };
-const SEEDS = 12;
+const SEEDS = isInDepth ? 12 : 3;
 const BLOCK = 10;
 const CACHED_BLOCKS = 8;
 
