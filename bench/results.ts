@@ -3,12 +3,11 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { cpus, release, totalmem } from 'node:os';
 import { basename, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { stop } from '../harness/support/settings.ts';
 import type { Outcome } from './scenarios/scenario.ts';
 import { settings } from './settings.ts';
 
-const DIRECTORY = fileURLToPath(new URL('results/', import.meta.url));
+const DIRECTORY = join(import.meta.dirname, 'results/');
 
 interface Machine {
   readonly cpu: string;

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { ReplicatedLogClient } from '../../src/client.ts';
 import { FIXED_MASTER } from '../../src/lib/launcher/topology.ts';
 import { newKey } from '../../src/lib/sdk/client/append/idempotency-key.ts';
@@ -27,7 +27,7 @@ export function onDisk(): Environment {
  * removal of types: about 30 MiB, and CPU time that makes any log look cheap beside an empty node.
  */
 export function buildPackage(): void {
-  const script = fileURLToPath(new URL('../../tools/package/build.mjs', import.meta.url));
+  const script = join(import.meta.dirname, '../../tools/package/build.mjs');
   execFileSync(process.execPath, [script], { stdio: 'inherit' });
 }
 

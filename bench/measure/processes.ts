@@ -1,13 +1,13 @@
 /** Starts the measured processes on free ports and reads their logs. */
 import { once } from 'node:events';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { type LogLine, ServerProcess } from '../../src/lib/launcher/server-process.ts';
 import type { Environment } from '../../src/lib/launcher/topology.ts';
 import { settings } from '../settings.ts';
 
 export type { Environment };
 
-export const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+export const ROOT = join(import.meta.dirname, '../../');
 
 /** The same setting as in the Dockerfile. It also applies to the baseline server. */
 const HUGE_PAGES = { GLIBC_TUNABLES: process.env.GLIBC_TUNABLES ?? 'glibc.malloc.hugetlb=1' };

@@ -3,10 +3,9 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 
-const SOURCE = fileURLToPath(new URL('libraries/', import.meta.url));
-const TARGET = fileURLToPath(new URL('../../node_modules/.cache/bench-peers/', import.meta.url));
+const SOURCE = join(import.meta.dirname, 'libraries/');
+const TARGET = join(import.meta.dirname, '../../node_modules/.cache/bench-peers/');
 /** A copy of the lock file, which exists only after a complete installation. */
 const STAMP = join(TARGET, 'node_modules/.installed');
 

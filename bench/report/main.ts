@@ -3,7 +3,7 @@
  * their chart to `docs/images/benchmark.svg`. If the first is a whole run, it also updates `RESULT_PAGES`.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { newestResults, readResults } from '../results.ts';
 import { chart } from './chart.ts';
 import { markdownReport } from './markdown.ts';
@@ -11,10 +11,7 @@ import { canFill, fillPage, RESULT_PAGES } from './pages.ts';
 
 const [first = newestResults(), ...others] = process.argv.slice(2);
 const all = [readResults(first), ...others.map(readResults)] as const;
-writeFileSync(
-  fileURLToPath(new URL('../../docs/images/benchmark.svg', import.meta.url)),
-  chart(all),
-);
+writeFileSync(join(import.meta.dirname, '../../docs/images/benchmark.svg'), chart(all));
 process.stdout.write(markdownReport(all));
 
 const pages = RESULT_PAGES.map((page) => new URL(`../../${page}`, import.meta.url));

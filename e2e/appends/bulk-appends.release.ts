@@ -1,7 +1,7 @@
 /** Bulk requests: `POST /appends`, the client that coalesces appends into it, and members that forward them. */
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { clientOf } from '../../harness/sdk/client/support.ts';
 import { CommandRun } from '../../harness/support/command.ts';
 import {
@@ -274,7 +274,7 @@ describe('pipelined append() calls', () => {
   });
 
   it('let the process exit when all are cancelled', async (t) => {
-    const program = fileURLToPath(new URL('./cancel-appends.ts', import.meta.url));
+    const program = join(import.meta.dirname, './cancel-appends.ts');
     await new CommandRun(t, [...commandOf(program), `${await freePort()}`], {}).succeeded();
   });
 });

@@ -1,8 +1,8 @@
 /** A few jobs per second use streams too, but only in a process that stays alive anyway. */
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { mockPauses, startWorker } from '../../harness/sdk/client/consume/support.ts';
 import { clientOf, disableStreamBackoff, seqsOf } from '../../harness/sdk/client/support.ts';
 import { CommandRun } from '../../harness/support/command.ts';
@@ -14,7 +14,7 @@ import { commandOf } from '../../harness/support/runtime.ts';
 import { waitFor } from '../../harness/support/wait.ts';
 import { BulkStream } from '../../src/lib/sdk/client/line-stream/bulk-stream.ts';
 
-const PROGRAM = fileURLToPath(new URL('ordinary-traffic-program.ts', import.meta.url));
+const PROGRAM = join(import.meta.dirname, 'ordinary-traffic-program.ts');
 /** Longer than the idle times of both kinds of stream. */
 const PAUSE_MS = 120;
 

@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { BASELINE, missingHistory, releasedProgram } from '../../harness/releases/history.ts';
 import { request } from '../../harness/support/http/client.ts';
 import { startSecondary } from '../../harness/support/nodes/local.ts';
@@ -15,7 +15,7 @@ import { nodeHelp } from '../../src/lib/server/runtime/config/help/variables.ts'
 import { configErrorsOf } from './config-errors.ts';
 import { assertCompatible, type Broken } from './guard.ts';
 
-const START_REPEATEDLY = fileURLToPath(new URL('start-repeatedly.mjs', import.meta.url));
+const START_REPEATEDLY = join(import.meta.dirname, 'start-repeatedly.mjs');
 
 /**
  * Values as users write them in shells and env files. No value is valid for all settings, so no

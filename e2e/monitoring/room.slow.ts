@@ -1,8 +1,8 @@
 /** How a full log, a full disk and the room left appear to clients, operators and the supplied probes. */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, statfsSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { serve } from '../../harness/server/replication/serve.ts';
 import { CommandRun, runCommand } from '../../harness/support/command.ts';
 import { append, type HasUrl, health, put, request } from '../../harness/support/http/client.ts';
@@ -12,7 +12,7 @@ import { kill, processes } from '../../harness/support/nodes/processes.ts';
 import { waitFor } from '../../harness/support/wait.ts';
 import { type ProblemError, ReplicatedLogClient } from '../../src/client.ts';
 
-const ROOT = fileURLToPath(new URL('../../', import.meta.url));
+const ROOT = join(import.meta.dirname, '../../');
 const readSource = (path: string) => readFileSync(ROOT + path, 'utf8');
 /** It counts as 100 bytes. */
 const MESSAGE = 'x'.repeat(93);

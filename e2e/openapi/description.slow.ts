@@ -6,7 +6,6 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { lint, loadConfig } from '@redocly/openapi-core';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import {
@@ -29,7 +28,7 @@ import { nodeRoutes } from '../../src/lib/server/api/routes.ts';
 import type { Route } from '../../src/lib/server/http/inbound/server.ts';
 import { readSourceFile } from '../../src/lib/server/http/inbound/static-response.ts';
 
-const ROOT = fileURLToPath(new URL('../../', import.meta.url));
+const ROOT = join(import.meta.dirname, '../../');
 
 /** The operations with this tag, formatted for comparison with the implemented routes. */
 function documentedRoutes(node: string): string[] {

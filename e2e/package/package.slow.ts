@@ -5,7 +5,6 @@ import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { copyProject, copySources, packedTarball } from '../../harness/deploy/tarball.ts';
 import { CommandRun } from '../../harness/support/command.ts';
 import { isInDepth } from '../../harness/support/depth.ts';
@@ -17,7 +16,7 @@ import { RUNTIME } from '../../harness/support/runtime.ts';
 import { USER_ENV } from '../../harness/support/user-env.ts';
 import { waitFor } from '../../harness/support/wait.ts';
 
-const ROOT = fileURLToPath(new URL('../../', import.meta.url));
+const ROOT = join(import.meta.dirname, '../../');
 /** Limits on compressed sizes: of `dist/`, and of the whole package, which is mostly the manual's pictures. */
 const CODE_BYTES_MAX = 885_000;
 const PACKAGE_BYTES_MAX = 1_970_000;

@@ -8,7 +8,6 @@ import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { copyProject } from '../../harness/deploy/tarball.ts';
 import {
@@ -27,7 +26,7 @@ const names = wanted === 'all' ? Object.keys(PLATFORMS) : wanted.trim().split(/[
 
 async function runSuite(project: string, platform: Platform) {
   await build({
-    entryPoints: [fileURLToPath(new URL('suite/main.ts', import.meta.url))],
+    entryPoints: [join(import.meta.dirname, 'suite/main.ts')],
     outfile: join(project, BUNDLE),
     bundle: true,
     platform: 'node',

@@ -4,8 +4,8 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { append, health } from '../../harness/support/http/client.ts';
 import { processes } from '../../harness/support/nodes/processes.ts';
@@ -13,7 +13,7 @@ import { residentMebibytes } from '../../harness/support/nodes/usage.ts';
 import { commandOf, isBun } from '../../harness/support/runtime.ts';
 import { DEADLINE_MS, waitFor } from '../../harness/support/wait.ts';
 
-const FILLER = fileURLToPath(new URL('./fill-replica.ts', import.meta.url));
+const FILLER = join(import.meta.dirname, './fill-replica.ts');
 const MEBIBYTE = 2 ** 20;
 const COUNTED_MEBIBYTES = 64;
 /** The factor that docs/operate/capacity.md states. */

@@ -6,11 +6,10 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { CommandRun } from '../../harness/support/command.ts';
 import { isBun, sourceProgramOf } from '../../harness/support/runtime.ts';
 
-const ROOT = fileURLToPath(new URL('../../', import.meta.url));
+const ROOT = join(import.meta.dirname, '../../');
 const sourceOf = (path: string) => readFileSync(join(ROOT, path), 'utf8');
 
 /** Makes Node report an old version. */

@@ -3,11 +3,10 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { buildSync } from 'esbuild';
 import { newDirectory } from '../../harness/support/directory.ts';
 
-const resolveDir = fileURLToPath(new URL('../../src', import.meta.url));
+const resolveDir = join(import.meta.dirname, '../../src');
 const contents = `import { startLog } from './testing.ts';
 startLog().catch((error) => console.log(error.message));`;
 

@@ -5,7 +5,6 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { describe, it, type TestContext } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { append, open, openError, using } from '../../harness/server/storage/support.ts';
 import { messagesOf } from '../../harness/server/support.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
@@ -14,7 +13,7 @@ import { DEADLINE_MS, waitFor } from '../../harness/support/wait.ts';
 import type { StorageError } from '../../src/lib/server/storage/disk.ts';
 import { lockDirectory } from '../../src/lib/server/storage/lock.ts';
 
-const HOLDER = fileURLToPath(new URL('../../harness/server/storage/holder.ts', import.meta.url));
+const HOLDER = join(import.meta.dirname, '../../harness/server/storage/holder.ts');
 
 /**
  * Spawns a process that tries to lock the directory. Returns the process and its first line of

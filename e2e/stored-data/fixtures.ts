@@ -7,7 +7,6 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 import { daysLater } from '../../harness/streams/gateway.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
@@ -50,7 +49,7 @@ export interface Fixture<Expected> {
 }
 
 export function locateFixture(scenario: Scenario, commit: string): string {
-  return fileURLToPath(new URL(`fixtures/${scenario}-${commit}.tar.br`, import.meta.url));
+  return join(import.meta.dirname, `fixtures/${scenario}-${commit}.tar.br`);
 }
 
 export function openFixture<Expected>(

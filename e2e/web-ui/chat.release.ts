@@ -1,7 +1,7 @@
 /** The chat page of docs/build/streams.md, served by its documented command, against a real gateway. */
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import type { Page } from 'playwright-core';
 import { startGateway } from '../../harness/streams/gateway.ts';
 import { CommandRun } from '../../harness/support/command.ts';
@@ -10,7 +10,7 @@ import { freePort } from '../../harness/support/nodes/port.ts';
 import { DEADLINE_MS, waitFor } from '../../harness/support/wait.ts';
 import { launch, skip } from '../../harness/ui/browser/browser.ts';
 
-const SERVER = fileURLToPath(new URL('../../examples/serve-chat.mjs', import.meta.url));
+const SERVER = join(import.meta.dirname, '../../examples/serve-chat.mjs');
 
 async function startChat(t: TestContext) {
   const { master } = await startCluster(t);

@@ -1,7 +1,7 @@
 /** The JavaScript client in a web app whose server proxies requests to the nodes. */
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { processes } from '../../harness/support/nodes/processes.ts';
 import { waitFor } from '../../harness/support/wait.ts';
@@ -28,7 +28,7 @@ at('nobody').append('Hello');
 
 /** Bundles the script. Fails if it imports a module that browsers do not have. */
 async function bundled(): Promise<string> {
-  const src = fileURLToPath(new URL('../../src', import.meta.url));
+  const src = join(import.meta.dirname, '../../src');
   const { outputFiles } = await build({
     stdin: { contents: PROGRAM, resolveDir: src },
     bundle: true,

@@ -131,14 +131,10 @@ function tryLock(lock: string): boolean {
 
 /** Builds in a copy, so that the checkout's `dist/` stays as it is. */
 async function packAndInstall(project: string): Promise<void> {
-  const sources = fs.mkdtempSync(join(tmpdir(), 'sources-'));
-  try {
-    const pack = join(copySources(sources), 'tools/package/pack.mjs');
-    const name = await run(project, process.execPath, pack, '--silent');
-    fs.renameSync(join(project, name.trim()), join(project, TARBALL));
-  } finally {
-    remove(sources);
-  }
+  using sources = fs.mkdtempDisposableSync(join(tmpdir(), 'sources-'));
+  const pack = join(copySources(sources.path), 'tools/package/pack.mjs');
+  const name = await run(project, process.execPath, pack, '--silent');
+  fs.renameSync(join(project, name.trim()), join(project, TARBALL));
   fs.writeFileSync(join(project, 'package.json'), '{"type":"module"}');
   await run(project, 'npm', 'install', '--offline', '--no-audit', '--no-fund', `./${TARBALL}`);
 }

@@ -60,7 +60,7 @@ function matchesPage({ text, shown }: Example, lines: readonly string[]): boolea
 
 /** Whether `text` matches `shown`, in which `...` matches anything. */
 function matchesPattern(text = '', shown: string): boolean {
-  const pieces = shown.split('...').map((piece) => piece.replace(/[^\w\s]/g, '\\$&'));
+  const pieces = shown.split('...').map(RegExp.escape);
   return new RegExp(`^${pieces.join('.*')}$`, 's').test(text);
 }
 

@@ -5,7 +5,6 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { type InvariantId, parseInvariantId } from '../simulator/checks/invariant-ids.ts';
 import type { KindName } from '../simulator/kinds.ts';
 
@@ -56,7 +55,7 @@ export interface Mutant extends Bug {
   readonly listSeeds?: (count: number) => number[];
 }
 
-const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+const ROOT = join(import.meta.dirname, '../..');
 
 /** Why this mutant cannot be planted; null if it can. */
 export function validateMutant(mutant: Mutant): string | null {

@@ -15,7 +15,6 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { type BuildContext, type BuildOptions, context, transform } from 'esbuild';
 import { PYTHON } from '../python/support.ts';
 import { options } from '../support/bundle.mjs';
@@ -23,7 +22,7 @@ import { type Mutant, mutateSource, type NamedTest, readSource, type Simulator }
 import { runTest } from './run-named.ts';
 import type { SeedResult } from './worker.ts';
 
-const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+const ROOT = join(import.meta.dirname, '../..');
 
 /** The files of the working tree that git does not ignore. */
 function listFiles(): string[] {

@@ -2,7 +2,6 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { CACHE, downloadNode, readOutput } from './download.ts';
 
 /** The Node of CI, which has the major version of the image. */
@@ -53,7 +52,7 @@ export function explainMissing(name: PlatformName): string | false {
 export const AS_MACOS = { NODE_OPTIONS: `--require ${JSON.stringify(findPreload('macos'))}` };
 
 function findPreload(name: string): string {
-  return fileURLToPath(new URL(`preloads/${name}.cjs`, import.meta.url));
+  return join(import.meta.dirname, `preloads/${name}.cjs`);
 }
 
 /** The Node that runs this process. */

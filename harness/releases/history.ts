@@ -3,11 +3,10 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { createOnce } from '../support/create-once.ts';
 
 /** The sources and bundles of each commit, shared by all test processes. */
-const CACHE = fileURLToPath(new URL('../../node_modules/.cache/releases', import.meta.url));
+const CACHE = join(import.meta.dirname, '../../node_modules/.cache/releases');
 
 /** The commit of 0.12.0, the one release that `e2e/compatibility/` compares the current code with. */
 export const BASELINE = '232046a9';

@@ -6,12 +6,11 @@ import { dirname } from 'node:path';
 export async function createOnce(folder: string, fill: (draft: string) => unknown): Promise<void> {
   if (fs.existsSync(folder)) return;
   fs.mkdirSync(dirname(folder), { recursive: true });
-  const draft = fs.mkdtempSync(`${folder}-draft-`);
+  using draft = fs.mkdtempDisposableSync(`${folder}-draft-`);
   try {
-    await fill(draft);
-    fs.renameSync(draft, folder);
+    await fill(draft.path);
+    fs.renameSync(draft.path, folder);
   } catch (error) {
-    fs.rmSync(draft, { recursive: true, force: true });
     if (!fs.existsSync(folder)) throw error;
   }
 }

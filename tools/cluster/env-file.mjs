@@ -4,7 +4,6 @@
  *   env-file.mjs NAME   prints the variable from the environment, or else from .env
  */
 import { existsSync, readFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
 // Not a named import: `make down` loads this module on any Node, also on one without `parseEnv`.
 import util from 'node:util';
 
@@ -19,7 +18,7 @@ export function withEnvFile(path, environment) {
   return { ...util.parseEnv(lines.join('')), ...environment };
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
+if (import.meta.main) {
   const [name = ''] = process.argv.slice(2);
   process.stdout.write(withEnvFile('.env', process.env)[name] ?? '');
 }

@@ -6,12 +6,12 @@
  */
 import { execFileSync, spawn } from 'node:child_process';
 import * as fs from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { withEnvFile } from './env-file.mjs';
 import { describePortConflicts } from './ports.mjs';
 
-const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+const ROOT = join(import.meta.dirname, '../../');
 /** Every node preloads this module. */
 const LOG_LIMIT = new URL('log-limit.mjs', import.meta.url).href;
 const STATE = '.cluster';
@@ -250,7 +250,7 @@ async function untilReady() {
     .filter((name) => !OMITTED.includes(name))
     .map((name) => `${name}=${portOf(name)}=${urlOf(name)}`);
   const readers = READERS.map((name) => `${name}=${portOf(name)}`);
-  const args = [fileURLToPath(new URL('ready.mjs', import.meta.url)), ...nodes, ...readers];
+  const args = [join(import.meta.dirname, 'ready.mjs'), ...nodes, ...readers];
   const ready = spawn(process.execPath, args, {
     env: { ...savedState(NAMES[0]).env, STREAMS_TOKEN: streamsToken, WITHOUT: OMITTED.join(' ') },
     stdio: ['ignore', 'inherit', 'inherit'],

@@ -5,7 +5,6 @@
 import { once } from 'node:events';
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { fileURLToPath } from 'node:url';
 
 /** The maximum length of a command line in the report. */
 const COMMAND_CHARS = 80;
@@ -76,7 +75,7 @@ function tryRead(read, fallback) {
   }
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
+if (import.meta.main) {
   const problem = await describePortConflicts(process.argv.slice(2).map(Number));
   if (problem !== null) {
     console.error(problem);

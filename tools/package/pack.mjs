@@ -26,19 +26,16 @@ function unlinkSources(/** @type {string} */ page) {
   fs.writeFileSync(page, fs.readFileSync(page, 'utf8').replace(link, '$1 (`$2`)'));
 }
 
-const copy = fs.mkdtempSync(join(tmpdir(), 'replicated-log-pack-'));
-try {
-  for (const name of new Set(['README.md', 'LICENSE', ...listed])) {
-    if (!fs.existsSync(name)) continue;
-    fs.cpSync(name, join(copy, name), { recursive: true, filter: isPacked });
-  }
-  fs.writeFileSync(join(copy, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
-  for (const page of ['CONTRIBUTING.md', 'docs/README.md', 'docs/internals/reading-path.md'])
-    unlinkSources(join(copy, page));
-  const args = ['pack', '--pack-destination', destination, ...process.argv.slice(2)];
-  const { status, error } = spawnSync('npm', args, { cwd: copy, stdio: 'inherit' });
-  if (error !== undefined) throw error;
-  process.exitCode = status ?? 1;
-} finally {
-  fs.rmSync(copy, { recursive: true, force: true });
+using folder = fs.mkdtempDisposableSync(join(tmpdir(), 'replicated-log-pack-'));
+const copy = folder.path;
+for (const name of new Set(['README.md', 'LICENSE', ...listed])) {
+  if (!fs.existsSync(name)) continue;
+  fs.cpSync(name, join(copy, name), { recursive: true, filter: isPacked });
 }
+fs.writeFileSync(join(copy, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
+for (const page of ['CONTRIBUTING.md', 'docs/README.md', 'docs/internals/reading-path.md'])
+  unlinkSources(join(copy, page));
+const args = ['pack', '--pack-destination', destination, ...process.argv.slice(2)];
+const { status, error } = spawnSync('npm', args, { cwd: copy, stdio: 'inherit' });
+if (error !== undefined) throw error;
+process.exitCode = status ?? 1;

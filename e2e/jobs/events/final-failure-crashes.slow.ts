@@ -1,7 +1,7 @@
 /** `onFinalFailure` in worker processes that are killed, and what protects a job from the crashes of others. */
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { deliver, INFO, scriptedNode } from '../../../harness/sdk/client/consume/fake-node.ts';
 import { gate } from '../../../harness/sdk/client/consume/support.ts';
 import { type Handler, json } from '../../../harness/sdk/client/support.ts';
@@ -12,7 +12,7 @@ import { waitFor } from '../../../harness/support/wait.ts';
 import { EventLog } from '../../../src/events.ts';
 import { FAILED, setUpJob, UNREPORTED } from './final-failure-support.ts';
 
-const PROGRAM = fileURLToPath(new URL('final-failure-program.ts', import.meta.url));
+const PROGRAM = join(import.meta.dirname, 'final-failure-program.ts');
 
 async function setUpCrashes(t: TestContext) {
   const job = await setUpJob(t);

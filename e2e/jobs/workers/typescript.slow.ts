@@ -1,10 +1,10 @@
 /** Runs the shared scenarios with `consume` of the JavaScript client. */
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { CommandRun } from '../../../harness/support/command.ts';
 import { commandOf } from '../../../harness/support/runtime.ts';
 import { describeScenarios } from './runner.ts';
 
-const COMMAND = commandOf(fileURLToPath(new URL('typescript-worker.ts', import.meta.url)));
+const COMMAND = commandOf(join(import.meta.dirname, 'typescript-worker.ts'));
 
 describeScenarios('a JavaScript worker passes the shared scenarios', {
   kind: 'typescript',

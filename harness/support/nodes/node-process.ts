@@ -1,7 +1,7 @@
 /** A node of a test as a child process. Its responses are validated against openapi.yaml. */
 import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { after } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import type { Incarnation, Runtime } from '../../../src/lib/launcher/node.ts';
 import { killAllServers, ServerProcess } from '../../../src/lib/launcher/server-process.ts';
 import type { Entry, Environment } from '../../../src/lib/launcher/topology.ts';
@@ -12,7 +12,7 @@ import { TRANSPORT, urlAt } from './transport.ts';
 export type { LogLine } from '../../../src/lib/launcher/server-process.ts';
 export type { Environment } from '../../../src/lib/launcher/topology.ts';
 
-const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
+const ROOT = join(import.meta.dirname, '../../..');
 
 // A test that fails early leaves nodes running, which would keep its process alive.
 if (process.env.NODE_TEST_CONTEXT !== undefined) after(killAllServers);

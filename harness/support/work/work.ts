@@ -1,6 +1,7 @@
 /** Measures the work that a node does in each turn of its event loop. */
+
+import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { newDirectory } from '../directory.ts';
 import { SMALL_SEGMENTS } from '../disk/segment-files.ts';
 import { NodeProcess } from '../nodes/node-process.ts';
@@ -22,7 +23,7 @@ export interface WorkReport {
   readonly total: Work;
 }
 
-const PROGRAM = fileURLToPath(new URL('counted-master.ts', import.meta.url));
+const PROGRAM = join(import.meta.dirname, 'counted-master.ts');
 
 /** A single master with a disk and small segments, which runs until the test ends. */
 export class CountedMaster {

@@ -5,7 +5,6 @@ import { once } from 'node:events';
 import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { type BuildOptions, build, type Plugin } from 'esbuild';
 import { options } from '../../../support/bundle.mjs';
 import { newDirectory } from '../../../support/directory.ts';
@@ -14,7 +13,7 @@ import { waitFor } from '../../../support/wait.ts';
 import type { Command, Report, Setup } from './application.ts';
 import { applyEdits, type Edit } from './edits.ts';
 
-const ROOT = fileURLToPath(new URL('../../../..', import.meta.url));
+const ROOT = join(import.meta.dirname, '../../../..');
 
 /** Bundles the application with an edited copy of the outbox. Returns the path of the bundle. */
 export async function buildApplication(t: TestContext, edits: readonly Edit[]): Promise<string> {

@@ -4,15 +4,14 @@
  * `name$file`.
  */
 import { readFile } from 'node:fs/promises';
-import { basename } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { basename, join } from 'node:path';
 import { build } from 'esbuild';
 
 /** The log's chunk size. Production chunks are too large to copy for every state. */
 const CHUNK_BYTES = 64;
 
 const { outputFiles } = await build({
-  entryPoints: [fileURLToPath(new URL('member.ts', import.meta.url))],
+  entryPoints: [join(import.meta.dirname, 'member.ts')],
   bundle: true,
   write: false,
   format: 'esm',

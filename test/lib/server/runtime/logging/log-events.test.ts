@@ -6,9 +6,8 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { fileURLToPath } from 'node:url';
 
-const SOURCES = fileURLToPath(new URL('../../../../../src/lib/server/', import.meta.url));
+const SOURCES = join(import.meta.dirname, '../../../../../src/lib/server/');
 /** The folders whose events a node logs. */
 const NODE_FOLDERS = ['api', 'core', 'http', 'replication', 'runtime', 'storage'];
 /**
