@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { buildSync } from 'esbuild';
-import { ROOT } from '../../../../harness/manual/pages.ts';
-import * as client from '../../../../src/client.ts';
-import * as events from '../../../../src/events.ts';
-import * as testing from '../../../../src/testing.ts';
+import { ROOT } from '../../harness/manual/pages.ts';
+import * as client from '../../src/client.ts';
+import * as events from '../../src/events.ts';
+import * as testing from '../../src/testing.ts';
 
 const OWN = { ...client, ...events, ...testing };
 const [BUNDLE] = buildSync({
