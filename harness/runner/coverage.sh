@@ -20,7 +20,7 @@ case "${1:-}" in
     for part in --uncounted --simulations --docker --soak; do npm test --silent -- "$part"; done
     ;;
   --core)
-    export TEST_ALL=1
+    export TEST_WHOLE=1
     measure "{$(node -p "require('./harness/support/imports.ts').listCoreSources().join()")}" npm test --silent -- --core
     node harness/runner/coverage-check.mjs --core
     ;;

@@ -2,7 +2,7 @@
 import type { Log } from '../../src/lib/server/core/log/log.ts';
 import type { HeartbeatRequest, Prepare } from '../../src/lib/server/core/rpc.ts';
 import { seededRandom } from '../../src/lib/server/runtime/random.ts';
-import { isInDepth } from '../support/depth.ts';
+import { isWhole } from '../support/depth.ts';
 
 /** Characters of one to four UTF-8 bytes, and characters that JSON escapes. */
 const ALPHABET = ['a', 'b', ' ', '"', '\\', '\n', '\u0001', 'é', 'ß', '€', '漢', '😀', ','];
@@ -40,7 +40,7 @@ export class Dice {
 
 /** The seeds 1..count. `make test` uses only the first twentieth of them. */
 export function seeds(count: number): number[] {
-  const length = isInDepth ? count : Math.ceil(count / 20);
+  const length = isWhole ? count : Math.ceil(count / 20);
   return Array.from({ length }, (_, index) => index + 1);
 }
 

@@ -13,7 +13,7 @@ import { search } from '../../../harness/model/checker/search.ts';
 import { formatTrace } from '../../../harness/model/checker/trace.ts';
 import { MEMBERSHIP_CHECKS } from '../../../harness/model/membership/checks.ts';
 import { RECOVERY_CHECKS } from '../../../harness/model/recovery/checks.ts';
-import { isInDepth } from '../../../harness/support/depth.ts';
+import { isWhole } from '../../../harness/support/depth.ts';
 
 const CHECKS = [...RECOVERY_CHECKS, ...MEMBERSHIP_CHECKS];
 
@@ -61,7 +61,7 @@ function createCounter(last: number, forbidden = -1): Model {
 
 describe('the models', () => {
   for (const [name, states] of CHEAPEST) {
-    if (!isInDepth && states > SAMPLE_STATES_MAX) continue;
+    if (!isWhole && states > SAMPLE_STATES_MAX) continue;
     const check = findCheck(name);
     it(`${name}: ${formatExpectation(check.expected)}`, () => {
       const result = runCheck(check);

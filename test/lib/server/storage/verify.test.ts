@@ -40,7 +40,7 @@ import {
 } from '../../../../src/lib/server/storage/verify/verify.ts';
 
 const SMALL = { segmentBytes: 2000, blockBytes: 500, machineRun: 'boot' } as const;
-const CRASHES = isInDepth ? 2000 : 40;
+const CRASHES = isInDepth ? 2000 : 100;
 /** About as many disk calls as a phase of the workload makes. */
 const CALLS_PER_PHASE = 200;
 const MEMBERS = 'a=http://a:1';

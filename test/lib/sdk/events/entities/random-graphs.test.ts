@@ -14,7 +14,7 @@ import { startRecovered } from '../../../../../harness/support/nodes/local.ts';
 import { range } from '../../../../../harness/support/range.ts';
 import { EventLog, event } from '../../../../../src/events.ts';
 
-const SEEDS = isInDepth ? 200 : 4;
+const SEEDS = isInDepth ? 200 : 12;
 const EVENTS = 260;
 /** The lengths of a history after each of its commands. */
 const COMMAND_ENDS = [200, 201, 202, EVENTS];

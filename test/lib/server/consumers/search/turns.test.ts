@@ -10,7 +10,7 @@ import {
   repeat,
   seqsOf,
 } from '../../../../../harness/server/consumers/consumer-harness.ts';
-import { isInDepth } from '../../../../../harness/support/depth.ts';
+import { isWhole } from '../../../../../harness/support/depth.ts';
 import {
   TURN_KEYS_MAX,
   TURN_RELEASES_MAX,
@@ -21,7 +21,7 @@ import { DamagedError } from '../../../../../src/lib/server/core/log/cold-log.ts
 import { seededRandom } from '../../../../../src/lib/server/runtime/random.ts';
 
 const ORDERED = { orderBy: 'k:' };
-const SEEDS = isInDepth ? 12 : 3;
+const SEEDS = isWhole ? 12 : 3;
 const BLOCK = 10;
 const CACHED_BLOCKS = 8;
 
