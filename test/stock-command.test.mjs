@@ -7,7 +7,7 @@ import * as fs from 'node:fs';
 import { it } from 'node:test';
 import { requireNode } from '../src/lib/server/runtime/process/node-version.js';
 
-/** The default pattern of `node --test`. `e2e/runner/stock-command.slow.ts` runs the real command. */
+/** The default pattern of `node --test`. `e2e/runner/stock-command.release.ts` runs the real command. */
 const NODE_PATTERN = '**/{test,test/**/*,test-*,*[._-]test}.{js,mjs,cjs,ts,mts,cts}';
 
 requireNode();
