@@ -10,6 +10,15 @@ export interface Job {
 
 /** The tests in these folders change globals, so each file needs its own process. */
 const UNSHARED = ['test/lib/ui/'];
+/** These rarely wait, so one process with all their subfolders ends early enough. */
+const SHARED_WITH_SUBFOLDERS = [
+  'test/harness/',
+  'test/lib/protocol/',
+  'test/lib/server/consumers/',
+  'test/lib/server/core/',
+  'test/lib/server/http/',
+  'test/lib/server/runtime/',
+];
 
 /** The files of each folder in `test/` share a process, because starting one costs more than most of them. */
 export function planJobs(files: readonly string[]): Job[] {
@@ -20,6 +29,7 @@ export function planJobs(files: readonly string[]): Job[] {
 }
 
 function findSharedName(file: string): string {
-  const folder = `${posix.dirname(file)}/`;
+  const folder =
+    SHARED_WITH_SUBFOLDERS.find((parent) => file.startsWith(parent)) ?? `${posix.dirname(file)}/`;
   return file.startsWith('test/') && !UNSHARED.includes(folder) ? folder : file;
 }

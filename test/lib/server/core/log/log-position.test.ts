@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { epochsOf } from '../../../../../harness/server/core/fixtures.ts';
-import { Dice, seeds } from '../../../../../harness/server/support.ts';
+import { Dice } from '../../../../../harness/server/support.ts';
+import { range } from '../../../../../harness/support/range.ts';
 import type { EpochStart } from '../../../../../src/lib/server/core/log/epochs.ts';
 import {
   type ComparedLog,
@@ -146,7 +147,7 @@ class Logs {
 describe('positions of random logs', () => {
   it('match only within the shared prefix, and reset no later than the divergence', () => {
     const counts = { same: 0, behind: 0, cut: 0 };
-    for (const seed of seeds(2000)) {
+    for (const seed of range(1, 2000)) {
       const logs = new Logs(new Dice(seed));
       for (const theirs of [0, 1, 2]) {
         for (const ours of [0, 1, 2]) {
