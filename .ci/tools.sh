@@ -45,15 +45,16 @@ install_kustomize() {
     echo 'kustomize could not be installed, so the tests of the Kubernetes manifests are skipped.'
 }
 
-# The tests let Compose resolve its files, which needs no engine. Docker finds a plugin only in its own folders.
+# The tests let Compose resolve its files, which needs no engine.
 compose_home=${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/replicated-log/compose
 PATH=$PATH:$compose_home/bin
 install_compose() {
-  local plugins=${DOCKER_CONFIG:-${HOME:-/tmp}/.docker}/cli-plugins
+  # Docker searches this folder last, so a Compose that comes with an engine takes precedence.
+  local plugins=/usr/libexec/docker/cli-plugins
   if docker compose version 2>/dev/null; then return; fi
   command -v micromamba &&
     limit 300 micromamba create -y -q -p "$compose_home" --override-channels -c conda-forge docker-cli docker-compose &&
-    mkdir -p "$plugins" && ln -sf "$(find "$compose_home" -type f -name docker-compose -print -quit)" "$plugins/" &&
+    as_root mkdir -p "$plugins" && as_root install "$compose_home/bin/docker-compose" "$plugins" &&
     docker compose version ||
     echo 'Compose could not be installed, so the tests of the Compose files are skipped.'
 }
