@@ -71,7 +71,10 @@ describe('when the first node hangs', { concurrency: true }, () => {
       const hanging = await hangingNode(t);
       const client = clientWithoutTimeouts([hanging, await healthyNode(t)]);
       assert.deepEqual(await call(client), expected);
-      await waitFor('the cancellation', () => hanging.seen.length === 1 && hanging.open.size === 0);
+      await waitFor('the cancellation', () => hanging.seen.length > 0 && hanging.open.size === 0);
+      // If the search for the master times out on a busy machine, the node gets both that request and the read.
+      const urls = hanging.seen.map(({ url }) => url);
+      assert.deepEqual(urls, [...new Set(urls)]);
       // A read that the healthy node serves slowly is hedged, and so reaches the hanging node too.
       await waitFor('a read that skips the hanging node', async () => {
         const { length } = hanging.seen;
