@@ -15,8 +15,8 @@ export interface Database {
 
 export type Apply = (tx: Database, charges: readonly Charge[]) => Promise<void>;
 
-/** The method of `ReadModel`; `follow` by default. */
-export type Call = 'project' | 'follow';
+/** The method of `ReadModel`; `projectBatches` by default. */
+export type Call = 'project' | 'projectBatches';
 
 /** One system's client. */
 export interface ProjectedWallets extends Omit<Wallets, 'readCents'> {

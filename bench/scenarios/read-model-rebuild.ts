@@ -8,8 +8,6 @@ const EVENTS = settings.isQuick ? 2000 : 100_000;
 const HISTORY_LENGTH = 100;
 /** The first is the default of both systems. */
 const BATCH_SIZES = [100, 1000];
-/** This order cancels a steady drift of the machine's speed. */
-const CALLS = ['project', 'follow', 'follow', 'project'] as const;
 
 export const readModelRebuild: Scenario = {
   name: 'read-model-rebuild',
@@ -20,32 +18,20 @@ export const readModelRebuild: Scenario = {
     const runEmmett = await prepareRebuilds('Emmett', EVENTS, HISTORY_LENGTH);
     const rows: Cell[][] = [];
     for (const size of BATCH_SIZES) {
-      const means = { project: 0, follow: 0 };
-      for (const call of CALLS) {
-        const seconds = await runOurs((application) =>
-          application.call('timeRebuild', size, 'each', call),
-        );
-        means[call] += seconds / 2;
-      }
-      const { project, follow } = means;
+      const timeOurs = () =>
+        runOurs((application) => application.call('timeRebuild', size, 'each', 'project'));
+      // This order cancels a steady drift of the machine's speed.
+      const first = await timeOurs();
       const emmett = await runEmmett((application) =>
         application.call('timeRebuild', size, 'each'),
       );
-      rows.push([
-        `${numberText(size)} per transaction`,
-        project,
-        follow,
-        emmett,
-        follow / project,
-        emmett / project,
-      ]);
+      const project = (first + (await timeOurs())) / 2;
+      rows.push([`${numberText(size)} per transaction`, project, emmett, emmett / project]);
     }
     const columns = [
       `a rebuild of ${numberText(EVENTS)} events, s`,
       '`project`',
-      '`follow`',
       'Emmett',
-      'to `follow`',
       'to Emmett',
     ];
     return { tables: [{ title: readModelRebuild.shows, columns, rows }] };

@@ -15,7 +15,7 @@ import { skipWithoutPostgres as skip, startPostgres } from '../../harness/suppor
 import { ReplicatedLogClient } from '../../src/client.ts';
 import { Outbox, ReadModel } from '../../src/postgres.ts';
 
-/** The modules of orm-app/ that run both kinds of cases under Node. */
+/** The modules of orm-app/ that run under Node. */
 const LIBRARIES = [
   'pg',
   'typeorm',
@@ -37,6 +37,11 @@ const CASES_TIMEOUT_MS = 300_000;
 const DRIZZLE_SCHEMA = `import { integer, pgTable } from 'drizzle-orm/pg-core';
 export const orders = pgTable('orders', { id: integer(), total: integer() });`;
 
+/** A read model runs Drizzle only on `pg`. */
+function supports(cases: string, library: string): boolean {
+  return cases === CASES['the outbox'] || !/^drizzle.*postgres-js$/.test(library);
+}
+
 it('replicated-log/postgres', { skip }, async (suite) => {
   const project = await installOrmApp(suite);
   const { url } = await processes.startRecovered(suite, []);
@@ -56,7 +61,7 @@ it('replicated-log/postgres', { skip }, async (suite) => {
   };
 
   for (const [subject, file] of Object.entries(CASES)) {
-    for (const library of LIBRARIES)
+    for (const library of LIBRARIES.filter((name) => supports(file, name)))
       await suite.test(`${subject} passes the cases with ${library}`, () =>
         runCases(THIS_NODE, library, file),
       );
@@ -66,7 +71,7 @@ it('replicated-log/postgres', { skip }, async (suite) => {
     );
   }
 
-  // `follow` rejects this version.
+  // `project` rejects this version.
   await suite.test('the outbox passes the cases with postgres-js-3', () =>
     runCases(THIS_NODE, 'postgres-js-3', CASES['the outbox']),
   );

@@ -73,9 +73,9 @@ describe('a read model behind Pgpool-II', { skip: skipWithoutPgpool }, () => {
 
   for (const lag of ['50ms', '1h'])
     test(`two followers apply 100 events once and in order, with a lag of ${lag}`, async (t) => {
-      const { model, append, follow, caughtUp, listApplied, errors } = await setUp(t, lag);
-      follow();
-      follow();
+      const { model, append, project, caughtUp, listApplied, errors } = await setUp(t, lag);
+      project();
+      project();
       const seqs: number[] = [];
       while (seqs.length < 100) {
         seqs.push(...(await append(10)));
@@ -85,11 +85,11 @@ describe('a read model behind Pgpool-II', { skip: skipWithoutPgpool }, () => {
       assert.deepEqual([await model.status(), errors], [{ nextSeq: null, lagMs: 0 }, []]);
     });
 
-  test("a handler's plain SELECT after take reads from the primary", async (t) => {
-    const { append, follow, caughtUp } = await setUp(t, '1h');
+  test("a handler's plain SELECT reads from the primary", async (t) => {
+    const { append, project, caughtUp } = await setUp(t, '1h');
     const ports: unknown[] = [];
     await append(1);
-    follow(async (tx) =>
+    project(async (tx) =>
       ports.push(...(await tx.query("SELECT current_setting('port') AS port", [])).rows),
     );
     await caughtUp();
@@ -108,14 +108,14 @@ describe('a read model behind Pgpool-II', { skip: skipWithoutPgpool }, () => {
   });
 
   test('another copy continues when a handler hangs', async (t) => {
-    const { append, follow, insert, caughtUp, listApplied } = await setUp(t, '1h');
+    const { append, project, insert, caughtUp, listApplied } = await setUp(t, '1h');
     const seqs = await append(2);
     const resumed = new AbortController();
     const apply = t.mock.fn(insert);
     apply.mock.mockImplementationOnce(() => once(resumed.signal, 'abort'));
-    follow(apply, { handlerTimeoutMs: 500 });
+    project(apply, { handlerTimeoutMs: 500 });
     await waitFor('the handler', () => apply.mock.callCount() > 0);
-    follow();
+    project();
     await caughtUp().finally(() => resumed.abort());
     assert.deepEqual(await listApplied(), seqs);
   });

@@ -86,15 +86,8 @@ const options = {
 model.migrate().then(async () => {
   await log.append('{"type":"unknown"}', { tags: ['a'] });
   await events.append({ type: 'known' });
-  const tx = await pool.connect();
-  await model.follow(events, options, async (take) => {
-    await tx.query('BEGIN');
-    try {
-      for (const { event } of await take(tx)) throw event.type;
-      await tx.query('COMMIT');
-    } finally {
-      await tx.query('ROLLBACK');
-    }
+  await model.project(events, options, ({ event }) => {
+    throw event.type;
   });
 });`;
 

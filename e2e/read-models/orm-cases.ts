@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
 import { basename } from 'node:path';
 import { after, it, type TestContext } from 'node:test';
-import type { Open } from '../../harness/sdk/postgres/orm-app/library.ts';
+import { type Open, openForProject } from '../../harness/sdk/postgres/orm-app/library.ts';
 import { setUpReadModel } from '../../harness/sdk/postgres/read-model-rig.ts';
 import { startPostgres } from '../../harness/support/postgres.ts';
 import { range } from '../../harness/support/range.ts';
@@ -13,7 +13,7 @@ import { extractRows } from '../../src/lib/sdk/postgres/database.ts';
 import { type Driver, ReadModelError } from '../../src/postgres.ts';
 
 const HANDLER_TIMEOUT_MS = 500;
-/** Beyond the time limit that `take` sets in Postgres. */
+/** Beyond the time limit that `project` sets in Postgres. */
 const OVERDUE_MS = 2500;
 const RESUMPTIONS = [
   { moment: 'during', reconnects: true },
@@ -32,29 +32,27 @@ const pglite = isPglite ? await open(url) : undefined;
 after(() => pglite?.close());
 
 const setUp = async (t: TestContext, table?: string) =>
-  setUpReadModel(t, pglite ? { ...pglite, close: async () => {} } : await open(url), log, table);
+  setUpReadModel(
+    t,
+    pglite ? { ...pglite, close: async () => {} } : await openForProject(open, url),
+    log,
+    table,
+  );
 
-for (const level of ['READ COMMITTED', 'REPEATABLE READ'])
-  it(`two followers apply each event once and in order, under ${level}`, async (t) => {
-    const { library, append, follow, insert, caughtUp, listApplied, errors } = await setUp(t);
-    const seqs = await append(20);
-    for (const max of [2, 3])
-      follow(insert, { max }, (work) =>
-        library.transact(async (tx) => {
-          await tx.query(`SET TRANSACTION ISOLATION LEVEL ${level}`, []);
-          await work(tx);
-        }),
-      );
-    seqs.push(...(await append(20)));
-    await caughtUp();
-    assert.deepEqual([await listApplied(), errors], [seqs, []]);
-  });
+it('two followers apply each event once and in order', async (t) => {
+  const { append, project, insert, caughtUp, listApplied, errors } = await setUp(t);
+  const seqs = await append(20);
+  for (const max of [2, 3]) project(insert, { max });
+  seqs.push(...(await append(20)));
+  await caughtUp();
+  assert.deepEqual([await listApplied(), errors], [seqs, []]);
+});
 
 it('a failing event is reported with its seq, and retried', async (t) => {
-  const { schema, append, follow, runSql, caughtUp, listApplied, errors } = await setUp(t);
+  const { schema, append, project, runSql, caughtUp, listApplied, errors } = await setUp(t);
   const seqs = await append(3);
   await runSql(`ALTER TABLE ${schema}.applied ADD CONSTRAINT injected CHECK (seq <> '${seqs[1]}')`);
-  follow();
+  project();
   const error = await waitFor('an error', () => errors[0]);
   assert(error instanceof ReadModelError, error);
   assert.deepEqual([error.reason, error.seq], ['event-failed', seqs[1]]);
@@ -64,25 +62,12 @@ it('a failing event is reported with its seq, and retried', async (t) => {
   assert.deepEqual(await listApplied(), seqs);
 });
 
-it('take rejects the pool, and keeps the checkpoint', async (t) => {
-  const { library, model, append, follow, insert, listApplied, errors } = await setUp(t);
-  const [seq] = await append(1);
-  follow(insert, {}, (work) => work(library.pool));
-  assert.match(`${await waitFor('an error', () => errors[0])}`, /^TypeError.*never with the pool/);
-  assert.deepEqual([await listApplied(), (await model.status()).nextSeq], [[], seq]);
-});
-
-if (!LIBRARY.endsWith('/pg.js') || LIBRARY.includes('drizzle'))
-  it('project rejects this pool, and advises a pool of pg', async (t) => {
-    await assert.rejects((await setUp(t)).project(), /^TypeError.*pass a pg.Pool/);
-  });
-
 it('a missing table is an error that advises migrate', async (t) => {
-  const { schema, model, follow, runSql, errors } = await setUp(t);
+  const { schema, model, project, runSql, errors } = await setUp(t);
   const advice = /does not exist; call migrate\(\)/;
   await runSql(`DROP TABLE ${schema}.read_models`);
   await assert.rejects(model.status(), advice);
-  follow();
+  project();
   assert.match(`${await waitFor('an error', () => errors[0])}`, advice);
 });
 
@@ -92,7 +77,7 @@ it('sql creates the table in a transaction, and then keeps its rows', async (t) 
   await rig.runSql(`DROP TABLE ${rig.schema}.read_models`);
   await migrate();
   await rig.append(1);
-  rig.follow();
+  rig.project();
   await rig.caughtUp();
   await rig.stopFollowers();
   await migrate();
@@ -100,27 +85,27 @@ it('sql creates the table in a transaction, and then keeps its rows', async (t) 
 });
 
 it("a table's name may look like placeholders", async (t) => {
-  const { append, follow, caughtUp, listApplied } = await setUp(t, `Models $1 $9 ? :a '"`);
+  const { append, project, caughtUp, listApplied } = await setUp(t, `Models $1 $9 ? :a '"`);
   const seqs = await append(1);
-  follow();
+  project();
   await caughtUp();
   assert.deepEqual(await listApplied(), seqs);
 });
 
 if (isPglite) {
   it("the time limits end with the transaction, and spare the application's statements", async (t) => {
-    const { append, follow, insert, caughtUp, runSql } = await setUp(t);
+    const { append, project, insert, caughtUp, runSql } = await setUp(t);
     const settings = "SELECT name, setting FROM pg_settings WHERE name LIKE '%timeout'";
     const before = extractRows(await runSql(settings));
     await append(1);
-    follow(insert, { handlerTimeoutMs: HANDLER_TIMEOUT_MS });
+    project(insert, { handlerTimeoutMs: HANDLER_TIMEOUT_MS });
     await caughtUp();
     await runSql(`SELECT pg_sleep(${OVERDUE_MS / 1000})`);
     assert.deepEqual(extractRows(await runSql(settings)), before);
   });
 
   it('the only session survives a handler that times out, and nothing is applied twice', async (t) => {
-    const { append, follow, insert, caughtUp, listApplied, errors } = await setUp(t);
+    const { append, project, insert, caughtUp, listApplied, errors } = await setUp(t);
     const seqs = await append(2);
     const apply = t.mock.fn(insert);
     apply.mock.mockImplementationOnce(async (tx, seq) => {
@@ -128,21 +113,21 @@ if (isPglite) {
       await waitFor('both time limits', () => performance.now() > resumeAt);
       await insert(tx, seq);
     });
-    follow(apply, { handlerTimeoutMs: HANDLER_TIMEOUT_MS });
+    project(apply, { handlerTimeoutMs: HANDLER_TIMEOUT_MS });
     await caughtUp();
     assert.match(`${errors[0]}`, /timed out/);
     assert.deepEqual(await listApplied(), seqs);
   });
 } else
   for (const { moment, reconnects } of RESUMPTIONS)
-    it(`a handler whose session has timed out applies nothing if it resumes ${moment} the retry, ${reconnects ? 'with' : 'without'} a new connection`, async (t) => {
+    it(`a handler that has timed out applies nothing if it resumes ${moment} the retry, ${reconnects ? 'with' : 'without'} a new connection`, async (t) => {
       const { applied, seqs } = await resumeLate(t, moment, reconnects);
       assert.deepEqual(applied, seqs);
     });
 
 /** Hangs a handler at its first event, and lets it send its statement `during` or `after` another copy's transaction. */
 async function resumeLate(t: TestContext, moment: string, reconnects: boolean) {
-  const { append, follow, insert, runSql, caughtUp, listApplied } = await setUp(t);
+  const { append, project, insert, runSql, caughtUp, listApplied } = await setUp(t);
   const seqs = await append(2);
   const steps = new EventEmitter();
   let late: Promise<unknown> | undefined;
@@ -156,13 +141,13 @@ async function resumeLate(t: TestContext, moment: string, reconnects: boolean) {
     late = once(steps, 'resume').then(() => insert(tx, seq));
     return late;
   };
-  follow(
+  project(
     (tx, seq) => (late === undefined ? hang(tx, seq) : Promise.reject(new Error('stand by'))),
     { handlerTimeoutMs: HANDLER_TIMEOUT_MS },
   );
   await waitFor('the handler', () => late !== undefined);
-  // This copy gets the events only after Postgres has ended the hung session.
-  follow(async (tx, seq) => {
+  // This copy gets the events only after the hung transaction has ended.
+  project(async (tx, seq) => {
     await insert(tx, seq);
     if (moment === 'during') await resume();
   });

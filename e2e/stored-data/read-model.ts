@@ -18,25 +18,16 @@ type Call = (copy: Copy, options: FollowOptions) => Promise<void>;
 const MODEL = { name: 'größe "1" \\ 🌍', tags: [['of:counts', 'counted'], ['größe:1']] };
 const INSERT = 'INSERT INTO applied (n) VALUES ($1)';
 
-export const follow: Call = ({ model, events, pool }, options) =>
-  model.follow(events, options, async (take) => {
-    const tx = await pool.connect();
-    try {
-      await tx.query('BEGIN');
-      for (const { event } of await take(tx)) await tx.query(INSERT, [event.n]);
-      await tx.query('COMMIT');
-      tx.release();
-    } catch (error) {
-      tx.release(true);
-      throw error;
-    }
-  });
-
-const project: Call = ({ model, events }, options) =>
+export const project: Call = ({ model, events }, options) =>
   model.project(events, options, ({ event }, tx) => tx.query(INSERT, [event.n]));
 
+const projectBatches: Call = ({ model, events }, options) =>
+  model.projectBatches(events, options, async (entries, tx) => {
+    for (const { event } of entries) await tx.query(INSERT, [event.n]);
+  });
+
 /** The current calls that continue a checkpoint. */
-export const CALLS: Readonly<Record<string, Call>> = { follow, project };
+export const CALLS: Readonly<Record<string, Call>> = { project, projectBatches };
 
 export function openCopy(pool: pg.Pool, log: ReplicatedLogClient, libraries: Partial<Libraries>) {
   assert(libraries.events !== undefined && libraries.postgres !== undefined);
@@ -74,7 +65,23 @@ export async function catchUp(
 }
 
 /** The earlier build applies the events 1 to 3, but not event 4 at seq 5. */
-export async function writeReadModel(build: Build, root: string): Promise<void> {
+export function writeReadModel(build: Build, root: string): Promise<void> {
+  return write(build, root, project);
+}
+
+/** The same, but the handler of event 3 at seq 4 sends a statement after its commit. */
+export function writeLostStatement(build: Build, root: string): Promise<void> {
+  return write(build, root, async ({ model, events }, options) => {
+    let kept: pg.PoolClient | undefined;
+    await model.project(events, options, ({ event }, tx) => {
+      kept = tx;
+      return tx.query(INSERT, [event.n]);
+    });
+    await assert.rejects(async () => kept?.query('SELECT 1'));
+  });
+}
+
+async function write(build: Build, root: string, call: Call): Promise<void> {
   const libraries = await importLibraries(build.commit);
   const master = await build.newCluster(root).startRecovered();
   const { url } = await startPostgres(build.t);
@@ -86,7 +93,7 @@ export async function writeReadModel(build: Build, root: string): Promise<void> 
   await append(old, 1);
   await log.append('matches no filter');
   await append(old, 2, 3);
-  assert.deepEqual(await catchUp(old, follow), [1, 2, 3]);
+  assert.deepEqual(await catchUp(old, call), [1, 2, 3]);
   await append(old, 4);
   await kill(master);
   await dumpDatabase(url, root);

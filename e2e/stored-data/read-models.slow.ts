@@ -13,7 +13,7 @@ import { openCluster } from './current-nodes.ts';
 import { loadDatabase, openPool } from './database.ts';
 import { FIXTURES, openFixture } from './fixtures.ts';
 import { FORMATS } from './formats.ts';
-import { append, CALLS, catchUp, follow, openCopy, waitUntilCaughtUp } from './read-model.ts';
+import { append, CALLS, catchUp, openCopy, project, waitUntilCaughtUp } from './read-model.ts';
 
 describe('a read model', { concurrency: 2, skip: skipWithoutPostgres }, () => {
   const server = sharePostgres();
@@ -46,7 +46,7 @@ describe('a read model', { concurrency: 2, skip: skipWithoutPostgres }, () => {
 
         await t.test('so that the baseline can resume after a rollback', needsHistory, async () => {
           await append(current, 7);
-          assert.deepEqual(await catchUp(await openBaseline(), follow), range(1, 7));
+          assert.deepEqual(await catchUp(await openBaseline(), project), range(1, 7));
         });
 
         await t.test(
@@ -61,7 +61,7 @@ describe('a read model', { concurrency: 2, skip: skipWithoutPostgres }, () => {
                 await Promise.all([old, current].map(waitUntilCaughtUp));
               }
             };
-            const applied = await catchUp(old, follow, () => catchUp(current, call, appendEach));
+            const applied = await catchUp(old, project, () => catchUp(current, call, appendEach));
             assert.deepEqual(applied, range(1, 30));
           },
         );

@@ -2,11 +2,21 @@
 import type { FeatureBugs } from './mutant.ts';
 
 export const READ_MODEL_BUGS: FeatureBugs = {
-  'src/lib/sdk/postgres/read-model/statement-guard.ts': {
+  'src/lib/sdk/postgres/read-model/transactions/fence.ts': {
     'read models: tx outlives its handler': {
-      text: "this.#state !== 'running' || ",
+      text: 'call.isRunning && !this',
+      replacement: '!this',
+      guarantee: 'A late statement fails its transaction',
+    },
+    'read models: a statement after the commit is dropped': {
+      text: 'this.#isCommitting = true;',
       replacement: '',
-      guarantee: '`tx` ends with its handler',
+      guarantee: 'A statement after the commit stops the read model',
+    },
+    'read models: a late statement is rejected before it is recorded': {
+      text: 'recording = fence.#onLost(seq)',
+      replacement: 'void fence.#onLost(seq)',
+      guarantee: 'A lost statement is recorded before the process ends',
     },
     'read models: tx can commit': {
       text: 'keyword === undefined',
@@ -14,7 +24,7 @@ export const READ_MODEL_BUGS: FeatureBugs = {
       guarantee: '`tx` cannot end the transaction',
     },
     'read models: a handler may catch a rejected statement': {
-      text: 'else this.#fatalError ??= error;',
+      text: 'else fence.failure ??= { error, seq };',
       replacement: '',
       guarantee: 'A rejected statement fails its event',
     },
@@ -28,34 +38,29 @@ export const READ_MODEL_BUGS: FeatureBugs = {
       replacement: 'false',
       guarantee: 'A caught `query_timeout` fails the event',
     },
+    'read models: a handler runs without the fence': {
+      text: '!this.#hasSeenOwnStatement',
+      replacement: 'false',
+      guarantee: 'No handler runs on a client that bypasses the checks of `tx`',
+    },
+    'read models: a ROLLBACK is sent behind a statement that has timed out': {
+      text: 'while (this.#hasTimedOut)',
+      replacement: 'while (false)',
+      guarantee: 'A library rolls back only on an idle connection',
+    },
   },
-  'src/lib/sdk/postgres/read-model/projector.ts': {
-    'read models: a hung handler keeps its connection': {
-      text: 'scope.within(this.#applyBatch(client, take, scope))',
-      replacement: 'this.#applyBatch(client, take, scope)',
-      guarantee: '`project` closes the connection of a failed handler',
+  'src/lib/sdk/postgres/read-model/transactions/pg.ts': {
+    'read models: transactions have the default isolation level': {
+      text: "'BEGIN ISOLATION LEVEL READ COMMITTED'",
+      replacement: "'BEGIN'",
+      guarantee: 'Read models do not conflict',
     },
   },
   'src/lib/sdk/postgres/read-model/checkpoint-store.ts': {
-    'read models: a failed transaction stays open': {
-      text: 'if (id === null) return false;',
-      replacement: 'return false;',
-      guarantee: '`follow` ends a transaction whose ROLLBACK has timed out',
-    },
-    'read models: the table of checkpoints is scanned': {
-      text: "'enable_seqscan', 'off'",
-      replacement: "'enable_seqscan', 'on'",
-      guarantee: 'Read models do not conflict',
-    },
     'read models: the checkpoint is not compared': {
-      text: "row.moved === '1'",
-      replacement: 'true',
+      text: '.length === 1',
+      replacement: '.length >= 0',
       guarantee: 'A read model applies each event once',
-    },
-    'read models: take accepts the pool': {
-      text: 'this.#buildUpdate(isOpen)',
-      replacement: "this.#buildUpdate('true')",
-      guarantee: 'A checkpoint advances only in a transaction',
     },
     'read models: an idle transaction keeps its lock': {
       text: ", 'idle_in_transaction_session']",
@@ -76,12 +81,17 @@ export const READ_MODEL_BUGS: FeatureBugs = {
     },
   },
   'src/lib/sdk/postgres/read-model/applier.ts': {
-    'read models: a handler may leave its loop': {
-      text: '{ return: rejectExit }',
-      replacement: '{}',
-      guarantee: '`follow` rolls back if the handler leaves its loop',
+    'read models: a hung handler keeps its connection': {
+      text: 'scope.within(this.#applyEvents(attempt, events, tx))',
+      replacement: 'this.#applyEvents(attempt, events, tx)',
+      guarantee: '`project` closes the connection of a failed handler',
     },
-    'read models: a handler that returns has committed': {
+    'read models: a call gets a whole append': {
+      text: 'events.slice(at, at + entriesPerCall)',
+      replacement: 'events.slice(at)',
+      guarantee: '`projectBatches` passes at most `max` entries',
+    },
+    'read models: a COMMIT that returns has committed': {
       text: 'if (seq !== from.seq) return attempt',
       replacement: 'return attempt',
       guarantee: 'A rollback without an error is reported',

@@ -1,7 +1,8 @@
 /** The reference's examples for ORMs, as programs for orm-app/. Each applies one event, and prints its table. */
 import { findExcerpt } from '../../../harness/manual/excerpts.ts';
+import { readSection } from '../../../harness/manual/pages.ts';
 
-export const PAGE = 'docs/reference/read-models.md';
+const PAGE = 'docs/reference/read-models.md';
 
 /** @param setup declares what the example takes from the application */
 function buildProgram(example: string, setup: string, pool = 'pool'): string {
@@ -28,25 +29,56 @@ process.stdout.write(JSON.stringify((await pool.query('TABLE charges')).rows), (
 `;
 }
 
-const DRIZZLE = buildProgram(
-  findExcerpt(PAGE, 'Drizzle and Kysely', 'drizzle('),
-  `import { integer, pgTable, text } from 'drizzle-orm/pg-core';
-const charges = pgTable('charges', { wallet: text(), cents: integer() });`,
+/** @param write uses the `db` that the reference's line for this ORM creates */
+function buildWrapping(orm: string, setup: string, write: string): string {
+  const [, line] =
+    new RegExp(`^\\| ${orm}\\b.*?\\| \`(.+?)\``, 'm').exec(readSection(PAGE, 'Other ORMs')) ?? [];
+  const handler = `async ({ event: { wallet, cents } }, tx) => { const db = ${line}; await ${write}; }`;
+  return buildProgram(`await model.project(events, { signal }, ${handler});`, setup);
+}
+
+const DRIZZLE_TABLE = `import { integer, pgTable, text } from 'drizzle-orm/pg-core';
+const charges = pgTable('charges', { wallet: text(), cents: integer() });`;
+const DRIZZLE = buildWrapping(
+  'Drizzle',
+  `import { drizzle } from 'drizzle-orm/node-postgres';\n${DRIZZLE_TABLE}`,
+  'db.transaction((inner) => inner.insert(charges).values({ wallet, cents }))',
 );
 
 /** By path. */
 export const EXAMPLES = {
+  'wrapping-example.ts': buildProgram(findExcerpt(PAGE, 'Other ORMs'), DRIZZLE_TABLE),
   'drizzle-example.ts': DRIZZLE,
   'drizzle-1/example.ts': DRIZZLE,
-  'kysely-example.ts': buildProgram(
-    findExcerpt(PAGE, 'Drizzle and Kysely', 'new Kysely'),
-    'type Database = { charges: { wallet: string; cents: number } };',
+  'kysely-example.ts': buildWrapping(
+    'Kysely',
+    `import { Kysely, PostgresDialect } from 'kysely';
+type Database = { charges: { wallet: string; cents: number } };`,
+    "db.insertInto('charges').values({ wallet, cents }).execute()",
+  ),
+  'typeorm-example.ts': buildWrapping(
+    'TypeORM',
+    `import { DataSource, EntitySchema } from 'typeorm';
+const charges = new EntitySchema({ name: 'charges', columns: { wallet: { type: 'text', primary: true }, cents: { type: 'int' } } });
+const dataSource = await new DataSource({ type: 'postgres', url: connectionString, entities: [charges] }).initialize();`,
+    'db.getRepository(charges).save({ wallet, cents })',
+  ),
+  'prisma-8-example.ts': buildWrapping(
+    'Prisma 8',
+    `import { defineContract, postgres15, postgresDriver } from '@prisma/orm-postgres/contract-builder';
+import postgres from '@prisma/orm-postgres/runtime';
+const contract = defineContract({ requiredCapabilities: [...postgres15, ...postgresDriver] }, ({ field, model, type }) => ({
+  models: { charges: model('charges', { fields: { wallet: field.column(type.String()).id(), cents: field.column(type.Int()) } }) },
+}));`,
+    'db.transaction((inner) => inner.orm.public.charges.create({ wallet, cents }))',
   ),
   'prisma-example.ts': buildProgram(
-    findExcerpt(PAGE, 'follow'),
+    findExcerpt(PAGE, "The handler's tx"),
     `import { PrismaPg } from '@prisma/adapter-pg';
+import { fromPrisma } from 'replicated-log/postgres';
 import { PrismaClient } from './prisma-client/client.js';
 const prisma = new PrismaClient({ adapter: new PrismaPg({ connectionString }) });`,
     'fromPrisma(prisma)',
   ),
+  'batches-example.ts': buildProgram(findExcerpt(PAGE, 'projectBatches'), ''),
 };

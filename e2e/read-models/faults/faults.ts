@@ -6,7 +6,8 @@ import { extractRows } from '../../../src/lib/sdk/postgres/database.ts';
 import type { Driver } from '../../../src/postgres.ts';
 
 export const QUERY_TIMEOUT_MS = 1500;
-/** Beyond two of those, and beyond the 5 s after which Prisma 7 ends a transaction. */
+const HANDLER_TIMEOUT_MS = 2000;
+/** Beyond two `query_timeout`s, and beyond the 5 s after which Prisma 7 ends a transaction. */
 const LOCK_MS = 6000;
 
 export interface Scene {
@@ -17,28 +18,27 @@ export interface Scene {
   readonly admin: Driver;
   /** Runs the event's statements. */
   apply(tx?: Driver): Promise<unknown>;
-  /** Commits an unrelated transaction on the application's pool. */
+  /** Commits an unrelated transaction on the read model's pool. */
   serveRequest(): Promise<unknown>;
   /** Work that outlives the handler. It may fail, and the tables are checked after it. */
   detach(work: Promise<unknown>): void;
-  /** Resolves when the library's transaction has settled. */
-  readonly ended: Promise<unknown>;
   /** Resolves when the read model has reported an error. */
   readonly reported: Promise<unknown>;
+  /** Runs `work` in this handler's context, while the handler of the third event waits for it. */
+  beforeNextEvent(work: () => Promise<unknown>): void;
   readonly caughtUp: Promise<unknown>;
 }
 
 export interface Fault {
   readonly needsSessions?: boolean;
   readonly hasQueryTimeout?: boolean;
-  /** The detached work runs before `follow` sees the failure, as when a request has been waiting for the connection. */
-  readonly isPoolBusy?: boolean;
-  /** The handler of `follow` catches the error of its transaction, and returns. */
-  readonly swallowsError?: boolean;
+  readonly handlerTimeoutMs?: number;
+  /** By default, the first transaction fails, and the retry succeeds. */
+  readonly outcome?: 'succeeds' | 'stops';
   inject(scene: Scene): Promise<unknown>;
 }
 
-export const fail = () => Promise.reject(new Error('injected'));
+const fail = () => Promise.reject(new Error('injected'));
 const selectOne = async (db: Driver) => db.query('SELECT 1 AS one', []);
 
 async function applyBehindLock(scene: Scene, until: Promise<unknown>) {
@@ -52,27 +52,30 @@ async function applyBehindLock(scene: Scene, until: Promise<unknown>) {
   await scene.apply();
 }
 
-async function runBetween(tx: Driver, before: string, after: string, work: Work) {
-  await tx.query(before, []);
-  await work(tx);
-  await tx.query(after, []);
+/** Runs `work` in the library's nested transaction, or else between BEGIN and COMMIT. */
+async function nest({ tx, native }: Scene, work: Work): Promise<unknown> {
+  if (native.nest !== undefined) return native.nest(work);
+  await tx.query('BEGIN', []);
+  try {
+    await work(tx);
+  } catch (error) {
+    await tx.query('ROLLBACK', []);
+    throw error;
+  }
+  return tx.query('COMMIT', []);
 }
 
 export const FAULTS = {
+  'no fault': { outcome: 'succeeds', inject: ({ apply }) => apply() },
   'a long lock': {
     needsSessions: true,
+    outcome: 'succeeds',
     inject: (scene) => applyBehindLock(scene, scene.reported),
   },
   'a long lock and a short query_timeout': {
     needsSessions: true,
     hasQueryTimeout: true,
     inject: (scene) => applyBehindLock(scene, scene.reported),
-  },
-  'a long lock, a short query_timeout and a busy pool': {
-    needsSessions: true,
-    hasQueryTimeout: true,
-    isPoolBusy: true,
-    inject: (scene) => applyBehindLock(scene, scene.ended),
   },
   'a caught query_timeout': {
     needsSessions: true,
@@ -84,16 +87,6 @@ export const FAULTS = {
       });
       return applyBehindLock(scene, timedOut).catch(noteTimeout);
     },
-  },
-  'a swallowed failure': {
-    swallowsError: true,
-    inject: ({ apply }) => apply().then(fail),
-  },
-  'a swallowed query_timeout': {
-    needsSessions: true,
-    hasQueryTimeout: true,
-    swallowsError: true,
-    inject: (scene) => applyBehindLock(scene, scene.reported),
   },
   'a failure inside Promise.all': {
     inject({ tx, apply, detach }) {
@@ -109,20 +102,57 @@ export const FAULTS = {
       await tx.query('SELECT 1 / 0 AS never', []).then(undefined, () => {});
     },
   },
-  'a late statement': {
-    async inject({ apply, detach, ended }) {
-      await apply();
-      detach(ended.then(() => apply()));
+  'a function that is not awaited': {
+    inject: async ({ tx, apply, detach }) => detach(selectOne(tx).then(() => apply())),
+  },
+  'a statement during the next event': {
+    inject: async ({ apply, beforeNextEvent }) => beforeNextEvent(apply),
+  },
+  'a statement after the commit': {
+    outcome: 'stops',
+    inject: async ({ apply, detach, caughtUp }) => detach(caughtUp.then(() => apply())),
+  },
+  'a nested transaction after the commit': {
+    outcome: 'stops',
+    inject: async (scene) => scene.detach(scene.caughtUp.then(() => nest(scene, scene.apply))),
+  },
+  'a failure after a nested transaction': {
+    inject: (scene) => nest(scene, scene.apply).then(fail),
+  },
+  'a nested transaction that is rolled back': {
+    outcome: 'succeeds',
+    async inject(scene) {
+      const applyAndFail = (tx: Driver) =>
+        scene.apply(tx).then(() => tx.query('SELECT 1 / 0 AS never', []));
+      await nest(scene, applyAndFail).catch(() => {});
+      await nest(scene, scene.apply);
     },
   },
-  'a nested transaction': {
-    async inject({ tx, native, apply }) {
-      await (native.nest?.(apply) ?? runBetween(tx, 'SAVEPOINT a', 'RELEASE a', apply));
-      await fail();
-    },
+  'a COMMIT': {
+    inject: ({ tx, apply }) =>
+      apply()
+        .then(() => tx.query('COMMIT', []))
+        .then(fail),
   },
-  'BEGIN and COMMIT in the handler': {
-    inject: ({ tx, apply }) => runBetween(tx, 'BEGIN', 'COMMIT', apply).then(fail),
+  'a caught ROLLBACK': {
+    inject: ({ tx, apply }) =>
+      apply()
+        .then(() => tx.query('ROLLBACK', []))
+        .catch(() => {}),
+  },
+  'a handler that resumes after its timeout': {
+    handlerTimeoutMs: HANDLER_TIMEOUT_MS,
+    inject(scene) {
+      const hang = (tx: Driver) => {
+        const resuming = scene
+          .apply(tx)
+          .then(() => scene.caughtUp)
+          .then(() => scene.apply(tx));
+        scene.detach(resuming);
+        return resuming;
+      };
+      return nest(scene, hang);
+    },
   },
   'a killed session': {
     needsSessions: true,

@@ -1,6 +1,6 @@
 /**
  * A program that runs one row of the table, and prints the `Outcome` of each fault as JSON. Its arguments are
- * `project` or `follow`, the installed orm-app/, the name of one of its modules, and the URLs of a node and of Postgres.
+ * the installed orm-app/, the name of one of its modules, and the URLs of a node and of Postgres.
  */
 import { randomUUID } from 'node:crypto';
 import { EventEmitter, once } from 'node:events';
@@ -11,6 +11,7 @@ import {
   type Library,
   type NativeCalls,
   type Open,
+  openForProject,
   openPool,
   type Wrap,
 } from '../../../harness/sdk/postgres/orm-app/library.ts';
@@ -19,14 +20,16 @@ import { ReplicatedLogClient } from '../../../src/client.ts';
 import { EventLog, event } from '../../../src/events.ts';
 import { extractRows } from '../../../src/lib/sdk/postgres/database.ts';
 import type * as Postgres from '../../../src/postgres.ts';
-import { FAULTS, type Fault, fail, QUERY_TIMEOUT_MS } from './faults.ts';
+import { FAULTS, type Fault, QUERY_TIMEOUT_MS } from './faults.ts';
 
 export interface Outcome {
   /** The numbers of the events, in the order of their rows. */
   readonly applied: number[];
+  /** How often the statements of the first try have taken effect. */
+  readonly count: number;
   readonly errors: string[];
-  /** The error with which `follow` has rejected the pool. */
-  readonly rejection?: string;
+  /** The reason with which `status` rejects in the end. */
+  readonly reason?: string;
 }
 
 const TABLES = [
@@ -35,10 +38,9 @@ const TABLES = [
   'CREATE TABLE applied (id serial, seq text, total int)',
 ];
 
-const [call, app = '', module = '', logUrl = '', serverUrl = ''] = process.argv.slice(2);
+const [app = '', module = '', logUrl = '', serverUrl = ''] = process.argv.slice(2);
 const path = join(app, `${module}.js`);
-const { wrap }: { wrap: Wrap } = await import(path);
-const { open }: { open: Open } = await import(call === 'project' ? join(app, 'pg.js') : path);
+const { open }: { open: Open } = await import(path);
 const { ReadModel }: typeof Postgres = createRequire(path)('replicated-log/postgres');
 const log = new ReplicatedLogClient({ nodes: [logUrl] });
 
@@ -51,18 +53,17 @@ async function runCell(fault: Fault, library: Library, admin: Postgres.Driver): 
   await events.append([1, 2, 3].map((n) => ({ type: 'counted' as const, n })));
 
   const model = new ReadModel(library.pool, log, settings);
-  try {
-    if (call === 'follow') await model.follow(events, { signal: AbortSignal.abort() }, fail);
-  } catch (error) {
-    return { applied: [], errors: [], rejection: `${error}` };
-  }
-
   const caughtUp = observer.caughtUp({ signal: AbortSignal.timeout(DEADLINE_MS) });
   const steps = new EventEmitter();
   const errors: string[] = [];
   const detached: Promise<unknown>[] = [];
   let isInjected = false;
+  let late: Promise<unknown> | undefined;
   const handle = async (n: number, tx: Postgres.Driver, native: NativeCalls = {}) => {
+    if (n === 3) {
+      steps.emit('next');
+      await late;
+    }
     const insert = async (db = tx) => db.query('INSERT INTO applied (seq) VALUES ($1)', [`${n}`]);
     if (n !== 2 || isInjected) return insert();
     isInjected = true;
@@ -77,9 +78,13 @@ async function runCell(fault: Fault, library: Library, admin: Postgres.Driver): 
       pool: library.pool,
       admin,
       apply,
-      serveRequest: () => library.transact(async (other) => other.query('SELECT 1 AS one', [])),
+      serveRequest: () => serveRequest(library),
       detach: (work) => detached.push(work.catch(() => {})),
-      ended: once(steps, 'ended'),
+      beforeNextEvent(work) {
+        late = once(steps, 'next')
+          .then(() => work())
+          .catch(() => {});
+      },
       reported: once(steps, 'reported'),
       caughtUp,
     });
@@ -90,32 +95,27 @@ async function runCell(fault: Fault, library: Library, admin: Postgres.Driver): 
     errors.push(error.message);
     steps.emit('reported');
   };
-  const options = { signal: stop.signal, onError };
-  const project = () => {
-    (library.pool as pg.Pool).on('release', () => setImmediate(() => steps.emit('ended')));
-    return model.project(events, options, ({ event }, tx) => handle(event.n, ...wrap(tx)));
-  };
-  const follow = () =>
-    model.follow(events, options, async (take) => {
-      try {
-        await library.transact(async (tx, native) => {
-          for (const { event } of await take(tx)) await handle(event.n, tx, native);
-        });
-      } catch (error) {
-        if (!fault.swallowsError) throw error;
-      } finally {
-        steps.emit('ended');
-        if (fault.isPoolBusy) await Promise.all(detached);
-      }
-    });
-  const running = call === 'project' ? project() : follow();
+  const options = { signal: stop.signal, onError, handlerTimeoutMs: fault.handlerTimeoutMs };
+  const running = model.project(events, options, ({ event }, tx) =>
+    handle(event.n, ...(library.wrap as Wrap)(tx as never)),
+  );
   await caughtUp;
   await Promise.all(detached);
   stop.abort();
   await running;
   const rows = extractRows(await admin.query('SELECT seq FROM applied ORDER BY id', []));
   const applied = rows.map((row) => Number(Object(row).seq));
-  return { applied, errors };
+  const [totals] = extractRows(await admin.query('TABLE totals', []));
+  const reason = await observer.status().then(
+    () => undefined,
+    (error) => error.reason ?? `${error}`,
+  );
+  return { applied, count: Object(totals).count, errors, reason };
+}
+
+async function serveRequest({ pool, wrapsPg, transact }: Library): Promise<unknown> {
+  if (wrapsPg) return pool.query('BEGIN; COMMIT', []);
+  return transact(async (tx) => tx.query('SELECT 1 AS one', []));
 }
 
 /** Each cell has its own database, because Prisma's tables have fixed names. */
@@ -126,7 +126,8 @@ async function runOnServer(fault: Fault): Promise<Outcome> {
   const url = new URL(database, serverUrl).href;
   const admin = new pg.Client(url);
   await admin.connect();
-  const library = await open(
+  const library = await openForProject(
+    open,
     fault.hasQueryTimeout ? `${url}?query_timeout=${QUERY_TIMEOUT_MS}` : url,
   );
   const outcome = await runCell(fault, library, admin);

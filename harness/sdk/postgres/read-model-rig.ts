@@ -48,24 +48,14 @@ export async function setUpReadModel(
     insert,
     stopFollowers,
     /** Starts another copy. */
-    follow(apply = insert, settings: FollowOptions = {}, transact = library.transact) {
-      const following = new ReadModel(library.pool, log, options).follow(
+    project(apply = insert, settings: FollowOptions = {}) {
+      const { pool, wrap = (tx) => [tx] } = library;
+      const projecting = new ReadModel(pool, log, options).project(
         events,
         { signal: stop.signal, onError: (error) => errors.push(error), ...settings },
-        (take) =>
-          transact(async (tx) => {
-            for (const { seq } of await take(tx)) await apply(tx, seq);
-          }),
+        ({ seq }, tx) => apply(wrap(tx as never)[0], seq),
       );
-      followers.push(following);
-      return following;
-    },
-    /** As `follow`, for a pool of `pg`. */
-    project(apply = insert) {
-      const settings = { signal: stop.signal, onError: (error: Error) => errors.push(error) };
-      const copy = new ReadModel(library.pool, log, options);
-      const projecting = copy.project(events, settings, ({ seq }, tx) => apply(tx, seq));
-      followers.push(projecting.catch(() => {}));
+      followers.push(projecting);
       return projecting;
     },
     /** Appends events one at a time, and returns their seqs. */

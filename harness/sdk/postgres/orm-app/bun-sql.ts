@@ -1,5 +1,5 @@
 /** Bun's own client. */
-import { SQL } from 'bun';
+import { SQL, type TransactionSQL } from 'bun';
 import { fromPostgresJs } from 'replicated-log/postgres';
 import type { Open } from './library.js';
 
@@ -8,12 +8,17 @@ export const open: Open = (url) => {
   return {
     pool: fromPostgresJs(sql),
     unwrapped: sql,
-    transact: (work) =>
-      sql.begin((tx) =>
-        work(fromPostgresJs(tx), {
-          nest: (inner) => tx.savepoint((nested) => inner(fromPostgresJs(nested))),
-        }),
-      ),
+    transact: (work) => sql.begin((tx) => work(fromPostgresJs(tx))),
+    wrap: (tx: TransactionSQL) => [
+      fromPostgresJs(tx),
+      {
+        nest: (inner) => tx.savepoint((nested) => inner(fromPostgresJs(nested))),
+        async count(seq) {
+          await tx`UPDATE ${tx('totals')} SET ${tx`count = count + 1`}`;
+          await tx`INSERT INTO applied ${tx({ seq })}`;
+        },
+      },
+    ],
     close: () => sql.close(),
   };
 };

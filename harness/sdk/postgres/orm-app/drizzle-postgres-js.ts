@@ -8,12 +8,7 @@ export const open: Open = (url) => {
   return {
     pool: fromDrizzle(db),
     unwrapped: db,
-    transact: (work) =>
-      db.transaction((tx) =>
-        work(fromDrizzle(tx), {
-          nest: (inner) => tx.transaction((nested) => inner(fromDrizzle(nested))),
-        }),
-      ),
+    transact: (work) => db.transaction((tx) => work(fromDrizzle(tx))),
     // It can otherwise wait for ever for a statement that a restart has interrupted.
     close: () => db.$client.end({ timeout: 1 }),
   };

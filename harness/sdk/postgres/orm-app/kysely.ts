@@ -1,6 +1,6 @@
 /** Kysely, with plugins that rewrite rows. */
 import { CamelCasePlugin, Kysely, ParseJSONResultsPlugin, PostgresDialect } from 'kysely';
-import { fromKysely } from 'replicated-log/postgres';
+import { fromKysely, type ProjectTransaction } from 'replicated-log/postgres';
 import { type Open, openPool, type Wrap } from './library.js';
 
 type Tables = { orders: { id: number } };
@@ -13,19 +13,18 @@ export const open: Open = (url) => {
   return {
     pool: fromKysely(db),
     unwrapped: db,
-    transact: (work) => db.transaction().execute((tx) => work(...adapt(tx))),
+    transact: (work) => db.transaction().execute((tx) => work(fromKysely(tx))),
+    wrap,
+    wrapsPg: true,
     close: () => db.destroy(),
   };
 };
 
-export const wrap: Wrap = (tx) => {
+const wrap: Wrap = (tx: ProjectTransaction) => {
   const pool = { connect: async () => tx, end: async () => {}, options: {} };
-  return adapt(new Kysely({ dialect: new PostgresDialect({ pool }) }));
-};
-
-function adapt(tx: Kysely<Tables>): ReturnType<Wrap> {
+  const db = new Kysely<Tables>({ dialect: new PostgresDialect({ pool }) });
   return [
-    fromKysely(tx),
-    { nest: (inner) => tx.transaction().execute((nested) => inner(fromKysely(nested))) },
+    fromKysely(db),
+    { nest: (inner) => db.transaction().execute((nested) => inner(fromKysely(nested))) },
   ];
-}
+};

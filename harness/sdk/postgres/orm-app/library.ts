@@ -1,6 +1,6 @@
 /** What the tests call in each library. */
 import pg from 'pg';
-import type { Driver, ProjectTransaction } from 'replicated-log/postgres';
+import type { Driver } from 'replicated-log/postgres';
 
 export type Work = (tx: Driver) => Promise<unknown>;
 
@@ -12,19 +12,19 @@ export interface NativeCalls {
   count?(seq: string): Promise<unknown>;
 }
 
-export type Transact = (
-  work: (tx: Driver, native?: NativeCalls) => Promise<unknown>,
-) => Promise<unknown>;
-
-/** Runs a library on the `tx` of `project`. */
-export type Wrap = (tx: ProjectTransaction) => [tx: Driver, native?: NativeCalls];
+/** Adapts the `tx` of a handler of `project`. */
+export type Wrap = (tx: never) => [tx: Driver, native?: NativeCalls];
 
 export interface Library {
   readonly pool: Driver;
   /** The library's own client, if it needs an adapter. */
   readonly unwrapped?: object;
   /** Commits if `work` resolves, and rolls back if it rejects. */
-  readonly transact: Transact;
+  transact(work: Work): Promise<unknown>;
+  /** Undefined if `project` cannot run with this library. */
+  readonly wrap?: Wrap;
+  /** Whether `project` needs a `Pool` of `pg` in place of `pool`. */
+  readonly wrapsPg?: true;
   close(): Promise<unknown>;
 }
 
@@ -35,4 +35,12 @@ export function openPool(connectionString: string): pg.Pool {
   // Without listeners, a lost connection would end the process.
   pool.on('connect', (client) => client.on('error', () => {}));
   return pool.on('error', () => {});
+}
+
+/** Opens a library with the pool that `project` takes. */
+export async function openForProject(open: Open, url: string): Promise<Library> {
+  const library = await open(url);
+  if (!library.wrapsPg) return library;
+  const pool = openPool(url);
+  return { ...library, pool, close: () => Promise.all([pool.end(), library.close()]) };
 }

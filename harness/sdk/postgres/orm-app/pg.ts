@@ -1,5 +1,5 @@
 /** `pg`, which needs no adapter. */
-import { type Open, openPool, type Wrap } from './library.js';
+import { type Open, openPool } from './library.js';
 
 export const open: Open = (url) => {
   const pool = openPool(url);
@@ -19,8 +19,7 @@ export const open: Open = (url) => {
         client.release();
       }
     },
+    wrap: (tx) => [tx],
     close: () => pool.end(),
   };
 };
-
-export const wrap: Wrap = (tx) => [tx];

@@ -4,5 +4,10 @@ import type { Open } from './library.js';
 
 export const open: Open = async (url) => {
   const db = await PGlite.create(url);
-  return { pool: db, transact: (work) => db.transaction(work), close: () => db.close() };
+  return {
+    pool: db,
+    transact: (work) => db.transaction(work),
+    wrap: (tx) => [tx],
+    close: () => db.close(),
+  };
 };

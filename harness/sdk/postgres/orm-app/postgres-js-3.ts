@@ -8,12 +8,7 @@ export const open: Open = (url) => {
   return {
     pool: fromPostgresJs(sql),
     unwrapped: sql,
-    transact: (work) =>
-      sql.begin((tx) =>
-        work(fromPostgresJs(tx), {
-          nest: (inner) => tx.savepoint((nested) => inner(fromPostgresJs(nested))),
-        }),
-      ),
+    transact: (work) => sql.begin((tx) => work(fromPostgresJs(tx))),
     // It can otherwise wait for ever for a statement that a restart has interrupted.
     close: () => sql.end({ timeout: 1 }),
   };

@@ -9,12 +9,17 @@ export const open: Open = (url) => {
   return {
     pool: fromPostgresJs(sql),
     unwrapped: sql,
-    transact: (work) =>
-      sql.begin((tx) =>
-        work(fromPostgresJs(tx), {
-          nest: (inner) => tx.savepoint((nested) => inner(fromPostgresJs(nested))),
-        }),
-      ),
+    transact: (work) => sql.begin((tx) => work(fromPostgresJs(tx))),
+    wrap: (tx: postgres.TransactionSql) => [
+      fromPostgresJs(tx),
+      {
+        nest: (inner) => tx.savepoint((nested) => inner(fromPostgresJs(nested))),
+        async count(seq) {
+          await tx`UPDATE ${tx('totals')} SET ${tx`count = count + 1`}`;
+          await tx`INSERT INTO applied ${tx({ seq })}`;
+        },
+      },
+    ],
     // It can otherwise wait for ever for a statement that a restart has interrupted.
     close: () => sql.end({ timeout: 1 }),
   };

@@ -2,6 +2,7 @@
 import { PrismaPg } from '@prisma/adapter-pg';
 import { fromPrisma } from 'replicated-log/postgres';
 import type { Open } from './library.js';
+import { wrap } from './prisma-7.js';
 import { PrismaClient } from './prisma-client/client.js';
 
 export const open: Open = (url) => {
@@ -12,6 +13,7 @@ export const open: Open = (url) => {
     pool: fromPrisma(prisma),
     unwrapped: prisma,
     transact: (work) => prisma.$transaction((tx) => work(fromPrisma(tx))),
+    wrap,
     close: () => prisma.$disconnect(),
   };
 };

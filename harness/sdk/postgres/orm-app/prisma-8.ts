@@ -1,7 +1,7 @@
 /** Prisma 8. */
 import { defineContract, postgresDriver } from '@prisma/orm-postgres/contract-builder';
 import postgres from '@prisma/orm-postgres/runtime';
-import { fromPrisma } from 'replicated-log/postgres';
+import { fromPrisma, type ProjectTransaction } from 'replicated-log/postgres';
 import type { Open } from './library.js';
 
 export const open: Open = (url) => {
@@ -11,6 +11,14 @@ export const open: Open = (url) => {
     pool: fromPrisma(db),
     unwrapped: db,
     transact: (work) => db.transaction((tx) => work(fromPrisma(tx))),
+    wrap(tx: ProjectTransaction) {
+      const own = postgres({ contract, pg: tx });
+      return [
+        fromPrisma(own),
+        { nest: (inner) => own.transaction((nested) => inner(fromPrisma(nested))) },
+      ];
+    },
+    wrapsPg: true,
     close: () => db.close(),
   };
 };

@@ -112,6 +112,11 @@ export function findSqlState(error: unknown): string | undefined {
     .find((code): code is string => typeof code === 'string' && SQLSTATE.test(code));
 }
 
+/** The error for the `query_timeout` of `pg` has no code. */
+export function isQueryTimeout(error: unknown): boolean {
+  return listCauses(error).some(({ message }) => message === 'Query read timeout');
+}
+
 /** The error and those that it wraps, from the outermost. Prisma wraps the driver's error in `meta`. */
 export function listCauses(error: unknown): Record<string, unknown>[] {
   const causes = [];

@@ -9,6 +9,7 @@ import {
   fromPostgresJs,
   fromPrisma,
   Outbox,
+  type Queryable,
 } from '../../../../src/postgres.ts';
 
 type Run = (text: string, values: unknown[]) => Promise<object[]>;
@@ -43,13 +44,13 @@ const fakeKysely = (run: Run) => ({
 });
 const fakePostgresJs = (run: Run) => Object.assign(() => {}, { unsafe: run });
 
-const LIBRARIES = [
+const LIBRARIES: [string, (client: never) => Queryable, (run: Run) => object][] = [
   ['Prisma 7', fromPrisma, fakePrisma7],
   ['Prisma 8', fromPrisma, fakePrisma8],
   ['Drizzle', fromDrizzle, fakeDrizzle],
   ['Kysely', fromKysely, fakeKysely],
   ['postgres.js', fromPostgresJs, fakePostgresJs],
-] as const;
+];
 
 const echo: Run = async (text, values) => [{ text, values }];
 const rejectWith = (error: unknown) => () => Promise.reject(error);

@@ -1,6 +1,6 @@
 /** Drizzle 1 on `pg`. */
 import { drizzle } from 'drizzle-orm/node-postgres';
-import { fromDrizzle } from 'replicated-log/postgres';
+import { fromDrizzle, type ProjectTransaction } from 'replicated-log/postgres';
 import { type Open, openPool, type Wrap } from '../library.js';
 
 export const open: Open = (url) => {
@@ -8,17 +8,14 @@ export const open: Open = (url) => {
   return {
     pool: fromDrizzle(db),
     unwrapped: db,
-    transact: (work) =>
-      db.transaction((tx) =>
-        work(fromDrizzle(tx), {
-          nest: (inner) => tx.transaction((nested) => inner(fromDrizzle(nested))),
-        }),
-      ),
+    transact: (work) => db.transaction((tx) => work(fromDrizzle(tx))),
+    wrap,
+    wrapsPg: true,
     close: () => db.$client.end(),
   };
 };
 
-export const wrap: Wrap = (tx) => {
+const wrap: Wrap = (tx: ProjectTransaction) => {
   const db = drizzle({ client: tx });
   return [
     fromDrizzle(db),

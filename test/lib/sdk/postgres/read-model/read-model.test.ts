@@ -15,7 +15,7 @@ const log = new ReplicatedLogClient({ nodes: ['8080'], signal: AbortSignal.abort
 const events = new EventLog(log, { counted: event<{ n: number }>() });
 const valid = { name: 'a', tags: ['a'] };
 const open = (options: object = {}) => new ReadModel(pool, log, { ...valid, ...options });
-const follow = (options: object) => open().follow(events, options, async () => {});
+const projectBatches = (options: object) => open().projectBatches(events, options, async () => {});
 const project = (db: Driver, options = {}) =>
   new ReadModel(db, log, valid).project(events, options, () => {});
 
@@ -27,19 +27,27 @@ for (const [name, call, message] of [
   ['the option types', () => open({ types: ['a'] }), /no option 'types'/],
   ['from 0', () => open({ from: 0 }), /from must/],
   ['an invalid table', () => open({ table: 'a.b.c' }), /table must/],
-  ['a client as the events', () => open().follow(log as never, {}, async () => {}), /events must/],
-  ['no handler', () => open().follow(events, {}, undefined as never), /last argument/],
-  ['another kind of pool for project', () => project(pool), /pass a pg.Pool.*or use follow/],
+  [
+    'a client as the events',
+    () => open().projectBatches(log as never, {}, async () => {}),
+    /events must/,
+  ],
+  ['no handler', () => open().projectBatches(events, {}, undefined as never), /last argument/],
+  ['another kind of pool for project', () => project(pool), /pass a pg.Pool.*wrap tx/],
   ['a single client for project', () => project(new pg.Client()), /needs a Pool of pg/],
   [
     'an unknown option of project',
     () => project(new pg.Pool(), { batch: 1 }),
     /project.* no option/,
   ],
-  ['max 0', () => follow({ max: 0 }), /max must/],
-  ['no time limit', () => follow({ handlerTimeoutMs: Infinity }), /handlerTimeoutMs must/],
-  ['a logger as onError', () => follow({ onError: console }), /onError must/],
-  ['a controller as the signal', () => follow({ signal: new AbortController() }), /signal must/],
+  ['max 0', () => projectBatches({ max: 0 }), /max must/],
+  ['no time limit', () => projectBatches({ handlerTimeoutMs: Infinity }), /handlerTimeoutMs must/],
+  ['a logger as onError', () => projectBatches({ onError: console }), /onError must/],
+  [
+    'a controller as the signal',
+    () => projectBatches({ signal: new AbortController() }),
+    /signal must/,
+  ],
   ['an unknown option of caughtUp', () => open().caughtUp({ timeoutMs: 1 } as never), /no option/],
   [
     'a signal as the options',
@@ -51,23 +59,6 @@ for (const [name, call, message] of [
   test(`rejects ${name}`, () => assert.rejects(async () => call(), message));
 
 const signal = AbortSignal.abort();
-const followOn = (db: Driver, options = {}) =>
-  new ReadModel(db, log, valid).follow(events, { signal, ...options }, async () => {});
-
-for (const config of [
-  { query_timeout: 5000 },
-  { connectionString: 'postgres://a/b?query_timeout=5000' },
-])
-  test(`follow rejects a pool with ${JSON.stringify(config)}`, () =>
-    assert.rejects(followOn(new pg.Pool(config)), /^TypeError.*5000 ms.*raise query_timeout/));
-
-for (const [query_timeout, handlerTimeoutMs] of [
-  [5000, 5000],
-  [0, undefined],
-])
-  test(`follow accepts a query_timeout of ${query_timeout} with a handlerTimeoutMs of ${handlerTimeoutMs}`, () =>
-    assert.doesNotReject(followOn(new pg.Pool({ query_timeout }), { handlerTimeoutMs })));
-
 test('project accepts a query_timeout below handlerTimeoutMs', () =>
   assert.doesNotReject(project(new pg.Pool({ query_timeout: 5000 }), { signal })));
 

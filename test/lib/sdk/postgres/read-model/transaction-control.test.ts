@@ -1,7 +1,7 @@
 /** Which statements the `tx` of `project` rejects. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { findTransactionControl } from '../../../../../src/lib/sdk/postgres/read-model/transaction-control.ts';
+import { findTransactionControl } from '../../../../../src/lib/sdk/postgres/read-model/transactions/control.ts';
 
 for (const [sql, keyword] of [
   ['begin', 'BEGIN'],

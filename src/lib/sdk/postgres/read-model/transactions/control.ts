@@ -1,4 +1,4 @@
-/** Finds the statements that begin or end a transaction, before Postgres runs them. */
+/** Finds the statements that begin or end a transaction before Postgres runs them, and turns them into savepoints. */
 
 /** The tokens that can contain a semicolon or a keyword. An unclosed quote extends to the end. */
 const TOKENS = {
@@ -17,6 +17,36 @@ const TOKEN = new RegExp(TOKEN_SOURCES.join('|'), 'gs');
 const CONTROL =
   /^(BEGIN|START|COMMIT|END|ABORT|PREPARE TRANSACTION|ROLLBACK(?!( WORK| TRANSACTION)? TO )) /i;
 const LEADING_TOKENS = 3;
+/** A text that has only such a statement, without a mode, as ORMs send it. */
+const PLAIN_CONTROL =
+  /^\s*(?:(?<begin>BEGIN|START)|(?<commit>COMMIT|END)|ROLLBACK|ABORT)(?:\s+(?:WORK|TRANSACTION))?[\s;]*$/i;
+const NESTED_SAVEPOINT = 'replicated_log_nested';
+
+/** The transactions that one call of a handler begins. */
+export class NestedTransactions {
+  #depth = 0;
+  /** Whether two have been open at once. Their statements may interleave, so neither can be rolled back alone. */
+  #haveOverlapped = false;
+
+  get isOpen(): boolean {
+    return this.#depth > 0;
+  }
+
+  /** Returns the statement on a savepoint that has the effect of `sql`; undefined if there is none. */
+  translate(sql: string): string | undefined {
+    const kind = PLAIN_CONTROL.exec(sql)?.groups;
+    if (kind === undefined) return undefined;
+    if (kind.begin !== undefined) {
+      this.#haveOverlapped = this.isOpen;
+      this.#depth += 1;
+      return `SAVEPOINT ${NESTED_SAVEPOINT}`;
+    }
+    const isCommit = kind.commit !== undefined;
+    if (!this.isOpen || (this.#haveOverlapped && !isCommit)) return undefined;
+    this.#depth -= 1;
+    return `${isCommit ? 'RELEASE' : 'ROLLBACK TO'} ${NESTED_SAVEPOINT}`;
+  }
+}
 
 /** Returns the keyword of the first such statement in `sql`, which may have several. Savepoints do not count. */
 export function findTransactionControl(sql: string): string | undefined {

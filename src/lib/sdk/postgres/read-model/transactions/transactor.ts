@@ -1,0 +1,21 @@
+/** What `project` needs from a SQL library. */
+import type { CancelScope } from '../../../client/cancel-scope.ts';
+import type { Driver } from '../../database.ts';
+import type { Fence } from './fence.ts';
+
+/**
+ * @param tx the handlers' argument, whose statements pass the fence
+ * @param db runs SQL on `tx`
+ */
+export type Work = (tx: unknown, db: Driver) => Promise<void>;
+
+export interface Transactor {
+  /**
+   * Runs `work` in a transaction, which commits if it resolves. The level is READ COMMITTED: the checkpoint's lock
+   * already serializes a read model, and SERIALIZABLE would abort it while any long transaction runs.
+   * @param scope ends at a timeout
+   */
+  run(fence: Fence, work: Work, scope: CancelScope): PromiseLike<unknown>;
+  /** Whether it closes its connection after a failure, instead of sending a ROLLBACK. */
+  readonly closesConnection?: true;
+}
