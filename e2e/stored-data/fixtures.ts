@@ -32,6 +32,7 @@ export const FIXTURES = {
   outbox: ['f212ee3e', V0_11_0, V0_12_0],
   commands: ['23b222cc', V0_11_0, V0_12_0],
   'read-model': ['3e8f631c', V0_11_0, V0_12_0],
+  'lost-statement': ['67a1c23f'],
 } as const;
 
 export type Scenario = keyof typeof FIXTURES;

@@ -58,6 +58,7 @@ export const FORMATS = {
   'outbox tables 1': sign('f212ee3e', 'outbox', DUMP, 'CREATE TABLE public.outbox_relay'),
   'command ids': sign('23b222cc', 'commands', LOG, '"tags":'),
   'read model checkpoints 1': sign('3e8f631c', 'read-model', DUMP, 'CREATE TABLE public.read_models'),
+  'read model checkpoints 1 with lost': sign('67a1c23f', 'lost-statement', DUMP, 'lost 4 '),
 };
 
 export type Format = keyof typeof FORMATS;

@@ -68,4 +68,21 @@ describe('a read model', { concurrency: 2, skip: skipWithoutPostgres }, () => {
       });
     }
   }
+
+  for (const commit of FIXTURES['lost-statement']) {
+    it(`stays stopped at a statement that ${commit} has lost`, async (t) => {
+      const fixture = openFixture(t, 'lost-statement', commit);
+      const master = await openCluster(t, fixture).startRecovered();
+      const pool = openPool(t, await loadDatabase(server.url, fixture.root));
+      const options = { nodes: [master.url], signal: t.signal };
+      const current = openCopy(pool, new ReplicatedLogClient(options), { events, postgres });
+      await assert.rejects(waitUntilCaughtUp(current), { reason: 'statement-lost', seq: 4 });
+
+      await t.test('also in a copy of the baseline', { skip: missingHistory }, async () => {
+        const libraries = await importLibraries(BASELINE);
+        const old = openCopy(pool, new libraries.client.ReplicatedLogClient(options), libraries);
+        await assert.rejects(waitUntilCaughtUp(old), { name: 'ReadModelError' });
+      });
+    });
+  }
 });

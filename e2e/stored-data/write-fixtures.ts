@@ -10,7 +10,7 @@ import { FIXTURES, locateFixture, type Scenario, saveFixture } from './fixtures.
 import { writeDeliveredKey, writeMembers } from './members.ts';
 import { writeOutbox } from './outbox.ts';
 import { writeRareFiles } from './rare-files.ts';
-import { writeReadModel } from './read-model.ts';
+import { writeLostStatement, writeReadModel } from './read-model.ts';
 
 /** Each writes its files into `root`, and returns what they must contain. */
 const WRITERS: Record<Scenario, (build: Build, root: string) => Promise<unknown>> = {
@@ -23,6 +23,7 @@ const WRITERS: Record<Scenario, (build: Build, root: string) => Promise<unknown>
   outbox: writeOutbox,
   commands: writeCommands,
   'read-model': writeReadModel,
+  'lost-statement': writeLostStatement,
 };
 
 for (const scenario of Object.keys(FIXTURES) as Scenario[]) {
