@@ -129,11 +129,13 @@ export const FAULTS = {
     },
   },
   'a COMMIT': {
-    inject: ({ tx, apply }) =>
-      apply()
-        .then(() => tx.query('COMMIT', []))
-        .then(fail),
+    async inject({ tx, native, apply }) {
+      await apply();
+      await (native.commit?.() ?? tx.query('COMMIT', []));
+      await fail();
+    },
   },
+  'a cursor': { inject: async ({ native }) => (native.stream ?? fail)() },
   'a caught ROLLBACK': {
     inject: ({ tx, apply }) =>
       apply()

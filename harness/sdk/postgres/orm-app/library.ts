@@ -4,12 +4,16 @@ import type { Driver } from 'replicated-log/postgres';
 
 export type Work = (tx: Driver) => Promise<unknown>;
 
-/** The calls of a library's transaction that are more than one statement. */
+/** The calls of a library's transaction that take another route than `query`. */
 export interface NativeCalls {
   /** Runs `work` in the library's own nested transaction. */
   nest?(work: Work): Promise<unknown>;
   /** Increments `totals`, and inserts into `applied`, as one nested write. */
   count?(seq: string): Promise<unknown>;
+  /** Sends a COMMIT as a tagged template. */
+  commit?(): Promise<unknown>;
+  /** Starts a statement without awaiting its query, as a cursor does. */
+  stream?(): unknown;
 }
 
 /** Adapts the `tx` of a handler of `project`. */

@@ -1,5 +1,5 @@
 /** PGlite, which needs no adapter and no server. */
-import { PGlite } from '@electric-sql/pglite';
+import { PGlite, type Transaction } from '@electric-sql/pglite';
 import type { Open } from './library.js';
 
 export const open: Open = async (url) => {
@@ -7,7 +7,7 @@ export const open: Open = async (url) => {
   return {
     pool: db,
     transact: (work) => db.transaction(work),
-    wrap: (tx) => [tx],
+    wrap: (tx: Transaction) => [tx, { commit: () => tx.sql`COMMIT` }],
     close: () => db.close(),
   };
 };

@@ -14,6 +14,8 @@ export const open: Open = (url) => {
       fromPostgresJs(tx),
       {
         nest: (inner) => tx.savepoint((nested) => inner(fromPostgresJs(nested))),
+        commit: async () => tx`${tx`COMMIT`}`,
+        stream: () => tx`SELECT 1`.forEach(() => {}),
         async count(seq) {
           await tx`UPDATE ${tx('totals')} SET ${tx`count = count + 1`}`;
           await tx`INSERT INTO applied ${tx({ seq })}`;

@@ -19,6 +19,7 @@ export const wrap: Wrap = (tx: Prisma.TransactionClient) => [
   fromPrisma(tx),
   {
     nest: (inner) => tx.$transaction((nested) => inner(fromPrisma(nested))),
+    commit: async () => tx.$executeRaw`COMMIT`,
     count: async (seq) =>
       tx.totals.update({
         where: { id: 1 },
