@@ -73,7 +73,7 @@ export const READ_MODEL_BUGS: FeatureBugs = {
       guarantee: 'A changed filter is reported',
     },
   },
-  'src/lib/sdk/postgres/read-model/batches.ts': {
+  'src/lib/sdk/client/read/batcher.ts': {
     'read models: a batch ends anywhere': {
       text: 'last.time === entry.time',
       replacement: 'false',

@@ -62,16 +62,17 @@ export async function* decodeBatches<Item extends TailEntry>(
 ): AsyncGenerator<TailBatch<Item>, void> {
   for await (const batch of batches) {
     const entries: Item[] = [];
-    try {
-      for (const entry of batch.entries) {
+    for (const entry of batch.entries) {
+      try {
         const isSelected = decode(entry);
         if (isSelected === true || (await isSelected)) entries.push(entry as Item);
+      } catch (error) {
+        // The caller gets the earlier events wherever the batch began, except those that may be of the same append.
+        const earlier = entries.filter(({ time }) => time !== entry.time);
+        const last = earlier.at(-1);
+        if (last !== undefined) yield { entries: earlier, position: last.id };
+        throw error;
       }
-    } catch (error) {
-      // The caller gets all events before an invalid one, wherever the batch began.
-      const last = entries.at(-1);
-      if (last !== undefined) yield { entries, position: last.id };
-      throw error;
     }
     yield { entries, position: batch.position };
   }

@@ -1,15 +1,8 @@
-/**
- * Divides a read into transactions that never end inside an atomic append. Nodes do not report where an append
- * ends, but its entries share their time, and a committed read never ends inside an append that has a key.
- */
+/** Divides a read into transactions that never end inside an atomic append. */
+import { Batcher } from '../../client/read/batcher.ts';
 import type { CurrentBatch } from '../../client/read/read-current.ts';
 import type { Entry } from '../../client/responses.ts';
 import type { Checkpoint } from './checkpoint-store.ts';
-
-const BATCH_CHARACTERS_MAX = 16_000_000;
-/** Far above any append. Entries also share a time after the master's clock was set back, until it catches up. */
-const GROUP_ENTRIES_MAX = 50_000;
-const GROUP_CHARACTERS_MAX = 256_000_000;
 
 export interface Batch {
   /** Each group has the entries of one time, and so whole appends. Only the last batch may have none. */
@@ -27,31 +20,17 @@ export async function* collectBatches(
   max: number,
   onSplit: (seq: number) => void,
 ): AsyncGenerator<Batch> {
-  let groups: Entry[][] = [];
-  let count = 0;
-  let characters = 0;
+  const batcher = new Batcher<Entry>(max, onSplit);
   let position = '0';
+  let seq = 0;
   for await (const { entries, end } of read) {
     position = end;
     for (const entry of entries) {
-      const group = groups.at(-1) ?? [];
-      const last = group.at(-1);
-      const isSameTime = last !== undefined && last.time === entry.time;
-      const isFull = isSameTime
-        ? group.length >= GROUP_ENTRIES_MAX || characters >= GROUP_CHARACTERS_MAX
-        : count >= max || characters >= BATCH_CHARACTERS_MAX;
-      if (isFull && last !== undefined) {
-        if (isSameTime) onSplit(last.seq);
-        yield { groups, end: { seq: last.seq, position }, isLast: false };
-        groups = [];
-        count = 0;
-        characters = 0;
-      }
-      if (isSameTime && !isFull) group.push(entry);
-      else groups.push([entry]);
-      count += 1;
-      characters += entry.message.length;
+      const groups = batcher.add(entry);
+      if (groups !== null) yield { groups, end: { seq, position }, isLast: false };
+      seq = entry.seq;
     }
   }
-  yield { groups, end: { seq: Number.parseInt(position, 10), position }, isLast: true };
+  const end = { seq: Number.parseInt(position, 10), position };
+  yield { groups: batcher.take(), end, isLast: true };
 }

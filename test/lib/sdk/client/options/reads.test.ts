@@ -170,7 +170,9 @@ for (const method of ['readAll', 'tail', 'tailBatches'] as const)
 
 it('tailBatches ends a batch at max, and by default at 1,000 entries', async (t) => {
   const message = JSON.stringify({ type: 'paid' });
-  const lines = range(1, 1001).map((seq) => `data:${JSON.stringify({ seq, message })}\n\n`);
+  const lines = range(1, 1001).map(
+    (seq) => `data:${JSON.stringify({ seq, time: new Date(seq), message })}\n\n`,
+  );
   // A real node may send the entries in several parts, and a batch does not wait for the next part.
   t.mock.method(globalThis, 'fetch', async () => {
     return new Response(lines.join(''), { headers: { 'content-type': 'text/event-stream' } });
