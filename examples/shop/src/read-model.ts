@@ -50,8 +50,7 @@ export class ReadModel {
 
   /** Follows the log until `signal` aborts. */
   async follow(events: Events, signal: AbortSignal): Promise<void> {
-    const start = this.#position ? { after: this.#position } : { from: 1 };
-    const options = { ...start, types, onInvalid, signal };
+    const options = { after: this.#position, types, onInvalid, signal };
     try {
       for await (const { entries, position } of events.tailBatches(options)) {
         for (const { event } of entries) this.#apply(event);
