@@ -27,9 +27,9 @@ describe('the command, with tags', { concurrency: 2 }, () => {
     const master = await startRecovered(t, []);
     const append = (line: string, input = '') =>
       runCommand(t, [master], ['append', ...line.split(' ')], input);
-    const many = append('--tags ann --unless ann', 'line\n'.repeat(1500));
+    const many = append('--tags ann --unless ann --allow-trimmed', 'line\n'.repeat(1500));
     assert.equal(await many.succeeded(), '1500 messages, up to seq 1500\n');
-    const { code, errors } = await append('--unless bob --unless ann --json x').ended;
+    const { code, errors } = await append('--unless bob --unless ann --after 0 --json x').ended;
     const { problem, reason, seq, stored, unsure } = JSON.parse(errors);
     assert.deepEqual(
       [code, problem, reason, seq, stored + unsure],

@@ -24,7 +24,7 @@ describe('the Python client', { skip, concurrency: 2 }, () => {
 
   for (const [terms, expected] of [
     ['expectedLength=-1', 'HTTPError 400 /problems/bad-request None True'],
-    ['unless={"tags": ["t"]}', 'ConflictError 412 /problems/conflict 1 True'],
+    ['unless={"tags": ["t"], "after": 0}', 'ConflictError 412 /problems/conflict 1 True'],
   ]) {
     it(`pickles the error of an append with ${terms}, also after its body was read`, async (t) => {
       const program = `

@@ -19,7 +19,8 @@ const CALLS: Record<string, RegExp> = {
   'log.append("a", idempotencyKey="k")':
     /^append has no option 'idempotencyKey'; its options are key, timeout, w, expectedLength, tags, unless$/,
   'log.append(["a"], messages=["b"])': /^append has no option 'messages'/,
-  'log.append("a", unless={"tags": ["a"], "since": 1})': /^unless has no .* are tags, after$/,
+  'log.append("a", unless={"tags": ["a"], "since": 1})':
+    /^unless has no .* are tags, after, allowTrimmed$/,
   'log.append("a", {"w": 1})': /^a key must be a string/,
   'log.append("a", ["tag"])': /^a key must be a string/,
   'log.append({"a", "b"})': /set is not JSON serializable/,

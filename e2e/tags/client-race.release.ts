@@ -10,7 +10,7 @@ import { ConflictError, type ReplicatedLogClient } from '../../src/client.ts';
 async function claim(client: ReplicatedLogClient, name: string, message: string) {
   const tags = [`name:${name}`, 'names'];
   try {
-    const { seq } = await client.append(message, { tags, unless: { tags } });
+    const { seq } = await client.append(message, { tags, unless: { tags, after: 0 } });
     return { seq, message, hasWon: true };
   } catch (error) {
     if (!(error instanceof ConflictError)) throw error;

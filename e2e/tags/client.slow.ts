@@ -100,7 +100,8 @@ describe('an append with tags', () => {
     const master = await startMaster(t, []);
     const proxy = await startProxy(t, master);
     const client = clientOf([proxy]);
-    const claim = (name: string) => client.append(name, { tags: [name], unless: { tags: [name] } });
+    const claim = (name: string) =>
+      client.append(name, { tags: [name], unless: { tags: [name], after: 0 } });
     const outcomes = await outcomesOf([
       claim('ann'),
       client.append('plain'),
@@ -122,7 +123,7 @@ describe('an append with tags', () => {
     const client = clientOf([master]);
     const calls = range(0, 299).map((index) => {
       const tags = [`name:${index - (index % 3 === 2 ? 1 : 0)}`];
-      const options = { tags, unless: { tags }, w: index % 7 === 0 ? 1 : 2 };
+      const options = { tags, unless: { tags, after: 0 }, w: index % 7 === 0 ? 1 : 2 };
       return client.append(index % 50 === 0 ? [`${index}`] : `${index}`, options);
     });
     const expected = range(0, 299).map((index) =>
@@ -142,7 +143,7 @@ describe('an append with tags', () => {
     });
     const client = clientOf([master]);
     const tags = range(10, 25).map((index) => `${index}`.padEnd(255, 'x'));
-    const options = { tags, unless: { tags: [...tags.slice(1), 'y'] } };
+    const options = { tags, unless: { tags: [...tags.slice(1), 'y'], after: 0 } };
     await Promise.all(range(1, 100).map(() => client.append('m', options)));
     assert.ok(sizes.length >= 2 && Math.max(...sizes) < 513 * 1024, `${sizes}`);
   });
@@ -173,7 +174,7 @@ describe('an append with tags', () => {
       [{ tags: [['a'], ['b']] }, /2 lists for 1 messages/],
       [{ unless: ['a'] }, /unless must be an object/],
       [{ unless: null }, /unless must be an object/],
-      [{ unless: { tag: ['a'] } }, /only 'tags' and 'after'/],
+      [{ unless: { tag: ['a'] } }, /only 'tags', 'after' and/],
       [{ unless: { tags: [] } }, /unless.tags has an empty list/],
       [{ unless: { tags: many(33).map((tag) => [tag]) } }, /33 alternatives/],
       [{ unless: { after: -1 } }, /unless.after must be/],
@@ -193,7 +194,7 @@ describe('an append with tags', () => {
 
   it('shares a line with plain appends, which get no tags and no condition', async (t) => {
     const { client } = await startWithOrders(t);
-    const calls = [{}, { tags: ['a'] }, {}, { unless: { tags: ['a'] } }, {}];
+    const calls = [{}, { tags: ['a'] }, {}, { unless: { tags: ['a'], allowTrimmed: true } }, {}];
     const outcomes = await outcomesOf(calls.map((options) => client.append('m', options)));
     assert.deepEqual(outcomes, [6, 7, 8, 'conflict', 9]);
     const entries = await collected(client.readAll({ from: 6 }));
@@ -207,7 +208,7 @@ describe('an append with tags', () => {
 describe('a ConflictError', () => {
   it('has the reason and the newest match, and uses no seq', async (t) => {
     const { client } = await startWithOrders(t);
-    const unless = { tags: ['order:17'] };
+    const unless = { tags: ['order:17'], after: 0 };
     const error = await client.append(['a', 'b'], { unless }).catch((reason) => reason);
     assert.ok(error instanceof ConflictError && error instanceof ProblemError);
     assert.deepEqual(

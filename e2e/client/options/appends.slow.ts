@@ -45,7 +45,7 @@ const EFFECTS: Record<string, (append: Append, log: ReplicatedLogClient) => Prom
   async 'conflicts only with a match of unless.tags after unless.after'(append, log) {
     const tags = ['taken'];
     const { seq } = await log.append(['a', 'b'], { tags: [tags, ['other']] });
-    await assert.rejects(append({ unless: { tags } }), { name: 'ConflictError', seq });
+    await assert.rejects(append({ unless: { tags, after: 0 } }), { name: 'ConflictError', seq });
     await append({ unless: { tags, after: seq } });
   },
   async 'is stored only at expectedLength'(append, log) {

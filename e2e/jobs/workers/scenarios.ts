@@ -193,7 +193,7 @@ export const SCENARIOS: readonly Scenario[] = [
     except: NO_RESULTS,
     settings: { tags: [JOB_TAG], maxAttempts: 1 },
     messages: ['a', 'b'].map((message) =>
-      returning({ message, tags: ['x'], unless: { tags: ['x'] } }),
+      returning({ message, tags: ['x'], unless: { tags: ['x'], after: 0 } }),
     ),
     async run(f) {
       await f.drain();

@@ -22,7 +22,8 @@ order = ["order:17"]
 
 
 def place(tags: Sequence[str]) -> Receipt:
-    return log.append(json.dumps({"total": 40}), uuid.uuid4(), w="majority", tags=tags, unless={"tags": tags})
+    unique: Condition = {"tags": tags, "allowTrimmed": True}
+    return log.append(json.dumps({"total": 40}), uuid.uuid4(), w="majority", tags=tags, unless=unique)
 
 
 def pay(entries: list[Entry]) -> Result | None:

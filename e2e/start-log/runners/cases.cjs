@@ -30,7 +30,7 @@ module.exports = function defineCases({ it, useFakeTimers, useRealTimers, load }
     const { client } = server;
     assert(client instanceof ReplicatedLogClient);
     await client.append('Hello', { tags: ['greeting'] });
-    const duplicate = client.append('Hello', { unless: { tags: ['greeting'] } });
+    const duplicate = client.append('Hello', { unless: { tags: ['greeting'], after: 0 } });
     await assert.rejects(duplicate, ConflictError);
     const delivered = await new Promise((resolve) => {
       client.consume('greeter', {}, ({ message }) => resolve(message));

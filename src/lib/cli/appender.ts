@@ -169,7 +169,7 @@ export class Appender {
     const { w, tags } = options;
     const unless =
       options.unless && this.last !== null
-        ? { ...options.unless, after: this.lastSeq }
+        ? { tags: options.unless.tags, after: this.lastSeq }
         : options.unless;
     const expectedLength =
       options.expectedLength === undefined ? undefined : options.expectedLength + this.stored;

@@ -30,13 +30,21 @@ export function parseTagFlags(call: Call): Tags | undefined {
   return validated(() => copyTags(tags, 1, '--tags'))?.[0];
 }
 
-/** The condition of `--unless` and `--after`. */
+/** The condition of `--unless`, `--after` and `--allow-trimmed`. */
 export function parseUnlessFlags(call: Call): Unless | undefined {
   const tags = parseFilterFlag(call, 'unless');
   const after = call.text('after');
   if (after !== undefined && !isPosition(after))
     throw new UsageError(`--after must be a seq or the id of a tail entry; got '${after}'`);
-  return tags === undefined && after === undefined ? undefined : { tags, after };
+  const allowTrimmed = call.has('allow-trimmed');
+  if (allowTrimmed && (tags === undefined || after !== undefined))
+    throw new UsageError('--allow-trimmed needs --unless, and excludes --after');
+  if (allowTrimmed) return { tags, allowTrimmed };
+  if (after !== undefined) return { tags, after: /^\d+$/.test(after) ? Number(after) : after };
+  if (tags === undefined) return undefined;
+  throw new UsageError(
+    '--unless needs --after POSITION, --after 0 for the whole history, or --allow-trimmed for the retained messages',
+  );
 }
 
 function validated<Value>(copy: () => Value): Value {

@@ -90,7 +90,7 @@ describe('a call throws for', () => {
     ['an unknown option that is null', append({ other: null }), /no option 'other'/],
     ['an inherited unknown option', append(Object.create({ other: 1 })), /no option 'other'/],
     ['an unknown getter of a class', append(new WithGetter()), /no option 'idempotencyKey'/],
-    ['an unknown field of unless', append({ unless: { tag: ['a'] } }), /only 'tags' and 'after'/],
+    ['an unknown field of unless', append({ unless: { tag: ['a'] } }), /only 'tags', 'after' and/],
     ['a string in place of the options', append('key-1'), /must be an object with .*key/],
     ['tags in place of the options', append(['a']), /must be an object with .*tags/],
     ['a signal in place of the options', append(AbortSignal.abort()), /must be an object/],

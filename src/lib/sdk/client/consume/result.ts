@@ -42,7 +42,7 @@ export function isInputExpired(error: unknown): error is ProblemError {
 /**
  * Resolves when this result, or that of an earlier attempt, is committed.
  * @param preferences name the result's input; null if its pull had no `Log-Id`
- * @throws ConflictError if its `unless` is not met
+ * @throws ConflictError or TrimmedError if its `unless` is not met
  */
 export async function appendResult(
   log: ResultLog,
