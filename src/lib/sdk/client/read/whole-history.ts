@@ -4,9 +4,10 @@ import type { TailBatchOptions } from '../options.ts';
 
 type Start = Pick<TailBatchOptions, 'from' | 'last' | 'since' | 'after' | 'allowTrimmed'>;
 
-const FIX = 'If the state needs no older messages, pass allowTrimmed: true';
-
-/** Runs `read` from seq 1, unless the options have another start or allow a trim. */
+/**
+ * Runs `read` from seq 1, unless the options have another start or allow a trim.
+ * @throws TrimmedError if seq 1 is trimmed
+ */
 export async function* readWholeHistory<Options extends Start, Batch>(
   options: Options,
   read: (options: Options) => AsyncIterable<Batch>,
@@ -21,10 +22,15 @@ export async function* readWholeHistory<Options extends Start, Batch>(
       yield batch;
     }
   } catch (error) {
-    const isTrim =
-      error instanceof TrimmedError ||
-      (error instanceof LogResetError && error.reason === 'trimmed');
-    if (isTrim && !hasBegun) error.message += `. ${FIX}`;
-    throw error;
+    const start = findTrimStart(error);
+    if (hasBegun || start === null) throw error;
+    const detail = `the state would lack messages, because the log is trimmed before seq ${start}. Turn off retention and trims. If the state needs no older messages, pass allowTrimmed: true`;
+    throw new TrimmedError(detail, { start });
   }
+}
+
+/** The first retained seq; null if the error does not report a trim. */
+function findTrimStart(error: unknown): number | null {
+  if (error instanceof TrimmedError) return error.start;
+  return error instanceof LogResetError && error.reason === 'trimmed' ? error.from : null;
 }

@@ -35,7 +35,11 @@ for (const [call, name, read] of CALLS)
   describe(`${call} on a trimmed log`, () => {
     it('throws without a start', async (t) => {
       const reading = readFirstSeqs(read(await startTrimmed(t), {}));
-      await assert.rejects(reading, { name, message: /seq 2\b.*allowTrimmed/ });
+      await assert.rejects(reading, {
+        name: 'TrimmedError',
+        start: 2,
+        message: /seq 2\b.*allowTrimmed/,
+      });
     });
 
     it('throws for a trimmed from, even with allowTrimmed', async (t) => {
