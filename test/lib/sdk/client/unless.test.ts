@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { createEvents } from '../../../../harness/sdk/client/options/support.ts';
 import { clientOf } from '../../../../harness/sdk/client/support.ts';
+import { PAID } from '../../../../harness/sdk/events/support.ts';
 import { startRecovered } from '../../../../harness/support/nodes/local.ts';
 import { waitFor } from '../../../../harness/support/wait.ts';
 import type { ReplicatedLogClient, Unless } from '../../../../src/client.ts';
@@ -11,7 +12,7 @@ const tags = ['name:ann'];
 const CALLS = {
   client: (log: ReplicatedLogClient, unless: Unless) => log.append('ann', { tags, unless }),
   EventLog: (log: ReplicatedLogClient, unless: Unless) =>
-    createEvents(log).append({ type: 'paid' }, { tags, unless }),
+    createEvents(log).append(PAID, { tags, unless }),
 };
 
 /** A log whose only match is trimmed. */

@@ -54,7 +54,7 @@ async function startCutNode(t: TestContext, finder: 'node' | 'client' = 'node') 
     t,
     (res, { headers }) => {
       if (headers.accept !== 'text/event-stream')
-        return json(res, 200, {}, { ...POSITION, 'log-position': formatId(1) });
+        return json(res, 200, [], { ...POSITION, 'log-position': formatId(1) });
       streams.push(res.writeHead(200, { ...POSITION, 'content-type': 'text/event-stream' }));
       if (headers['last-event-id'] !== RESUMED.after) res.write(ENTRY_EVENT);
       else res.write(finder === 'node' ? RESET_EVENT + ENTRY_EVENT : ':\n\n');

@@ -235,12 +235,12 @@ describe('readCurrent', () => {
     assert.equal(batches[0]?.end, (await log.read({ last: 0 })).position);
   });
 
-  it('begins at the start of a trimmed log, but throws for a trimmed from', async (t) => {
+  it('begins at the start of a trimmed log with allowTrimmed, but throws for a trimmed from', async (t) => {
     const { log, events } = await setUp(t);
     await events.append(change(1));
     await log.trim(2);
     const tags = ['wallet:a'];
-    const [batch] = await collected(log.readCurrent({ tags }));
+    const [batch] = await collected(log.readCurrent({ tags, allowTrimmed: true }));
     assert.deepEqual([batch?.start, batch?.entries.map(({ seq }) => seq)], [2, [2]]);
     await assert.rejects(collected(log.readCurrent({ tags, from: 1 })), { name: 'TrimmedError' });
   });
