@@ -164,7 +164,10 @@ export const OPERATIONS: Record<string, Operation> = {
   decide: {
     request: READ,
     async run({ log, direct, name }) {
-      await log.decide({ tags }, ({ length }) => ({ message: `${length}`, tags: [name] }));
+      await log.decide({ tags: [tags, [name]] }, ({ length }) => ({
+        message: `${length}`,
+        tags: [name],
+      }));
       assert.deepEqual((await direct.read({ tags: [name] })).messages, [`${MATCHES.length}`]);
     },
   },

@@ -47,7 +47,7 @@ except OSError as error:
 
   it('has no new attribute that could collide with one of a subclass', async (t) => {
     const program = `
-log.decide(["t"], lambda _: {"message": "m"})
+log.decide(["t"], lambda _: {"message": "m", "tags": ["t"]})
 print(*(name for name in dir(log) if name in vars(log) or name.startswith("_") and not name.endswith("__")))`;
     assert.equal(await run(t, program), `${PRIVATE_NAMES} headers nodes proxy\n`);
   });

@@ -364,7 +364,7 @@ describe('decide', () => {
     const { client } = await startWithOrders(t);
     const deciding = client.decide({ tags, maxAttempts: 2 }, async () => {
       await client.append('meanwhile', { tags });
-      return { message: 'late' };
+      return { message: 'late', tags };
     });
     await assert.rejects(deciding, { name: 'ConflictError', seq: 7 });
   });
@@ -405,7 +405,7 @@ describe('decide', () => {
     );
     const onRetry = (retry: Retry) => void retries.push(retry);
     const { client, seen } = await fakeNode(t, handlers, { onRetry });
-    await client.decide({ tags: ['a'] }, () => ({ message: 'm' }));
+    await client.decide({ tags: ['a'] }, () => ({ message: 'm', tags: ['a'] }));
     const steps = seen.map(({ url, body }) => (body ? JSON.parse(body).unless.after : url));
     const read = '/messages?tags=a&readConcern=majority';
     assert.deepEqual(steps, [read, '1', read.replace('&', '&minSeq=4&'), read, '3', read, '2']);

@@ -33,7 +33,7 @@ def pay(entries: list[Entry]) -> Result | None:
 
 
 def count(entries: list[dict[str, Any]]) -> dict[str, Any] | None:
-    return {"messages": [f"{len(entries)} events"]}
+    return {"messages": [f"{len(entries)} events"], "tags": order}
 
 
 print(place(order)["seq"] + 1, log.append(["a", "b"], tags=[["letter"], None], timeout=30).get("count"))
@@ -44,7 +44,7 @@ for decider in (pay, pay):
     receipt = log.decide(order, decider, w=1)
     print(receipt and receipt["seq"])
 log.decide(order, count, key="count")
-log.decide(order, lambda entries: {"message": entries[-1]["message"].upper()})
+log.decide(order, lambda entries: {"message": entries[-1]["message"].upper(), "tags": order})
 
 unless: Condition = {"tags": order, "after": page.position}
 try:

@@ -19,7 +19,7 @@ import { continuesPosition } from '../../../../../src/lib/protocol/reads/event-i
 async function listRuns(
   client: ReplicatedLogClient,
   interfere: (entries: Entry[]) => unknown,
-  decision: { message: string } | null = { message: 'decided' },
+  decision: { message: string; tags: readonly string[] } | null = { message: 'decided', tags },
 ) {
   const seen: string[] = [];
   await client.decide({ tags, allowTrimmed: true }, async (entries) => {
@@ -55,7 +55,7 @@ describe('a decision that starts over', () => {
       if (seen.push(structuredClone(entries)) === 1) await client.append('c', { tags });
       for (const entry of entries.reverse())
         Object.assign(entry, { message: (entry.tags as string[]).pop() });
-      return { message: 'decided' };
+      return { message: 'decided', tags };
     });
     assert.deepEqual(seen[1]?.slice(0, 2), seen[0]);
   });
@@ -72,7 +72,7 @@ describe('a decision that starts over', () => {
     });
   }
 
-  for (const decision of [null, { message: 'decided' }]) {
+  for (const decision of [null, { message: 'decided', tags }]) {
     it(`drops the matches of a replaced log after ${JSON.stringify(decision)}`, async (t) => {
       const nodes = [await startRecovered(t, []), await startRecovered(t, [])];
       for (const [at, node] of nodes.entries())
@@ -116,7 +116,7 @@ it('a decision warns once, at its tenth conflict', async (t) => {
   const client = clientOf([await startRecovered(t, [])], { backoffMaxMs: 5, onRetry() {} });
   await client.decide({ tags }, async (entries) => {
     if (entries.length < 12) await client.append('rival', { tags });
-    return { message: 'decided' };
+    return { message: 'decided', tags };
   });
   assert.equal(warnings.length, 1);
   assert.match(warnings.join(), /after 10 conflicts, the last with seq 10\./);
