@@ -73,7 +73,7 @@ describe('the handlers of the Python client', { skip, concurrency: 4 }, () => {
       `
 async def plain(entry, text="plain"):
     await asyncio.sleep(0)
-    return {"message": text}
+    return {"message": text, "tags": []}
 @functools.wraps(plain)
 def decorated(entry): return plain(entry, "decorated")
 class Callable:
@@ -213,7 +213,7 @@ def handle(entry):
         time.sleep(600)
     log.cancellation().wait()
     ended.release()
-    return {"message": "late"}
+    return {"message": "late", "tags": []}
 log.consume("jobs", handle, stop=stop, maxAttempts=1, handlerTimeoutMs=200)
 ended.acquire(), ended.acquire()`,
     );
@@ -289,12 +289,12 @@ once("broken", broken)`,
       ['a'],
       `
 acknowledged = [
-    {"messages": []}, {"messages": (), "tags": ["job"]},
-    {"message": "conditional", "unless": {"tags": ["none"]}, "w": 1},
+    {"messages": [], "tags": []}, {"messages": (), "tags": ["job"]},
+    {"message": "conditional", "tags": [], "unless": {"tags": ["none"]}, "w": 1},
 ]
 for index, value in enumerate(acknowledged): once(f"c{index}", lambda entry: value)
-once("invalid", lambda entry: {"message": 7})
-once("conflict", lambda entry: {"message": "m", "unless": {"tags": ["job"]}})`,
+once("invalid", lambda entry: {"message": 7, "tags": []})
+once("conflict", lambda entry: {"message": "m", "tags": [], "unless": {"tags": ["job"]}})`,
     );
     await run.succeeded();
     assert.deepEqual((await client.read()).messages, ['a', 'conditional']);
@@ -439,7 +439,8 @@ ${PRINT_SEQS}`;
           ...(JSON.parse(body).max !== 0 && deliver(1)),
         });
     });
-    const program = 'module.SETTLE_S = 0.1\nprint(once("jobs", lambda entry: {"message": "r"}))';
+    const program =
+      'module.SETTLE_S = 0.1\nprint(once("jobs", lambda entry: {"message": "r", "tags": []}))';
     assert.equal(await python(t, [node], PRELUDE + program).succeeded(), 'TimeoutError\n');
   });
 

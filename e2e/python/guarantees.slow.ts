@@ -184,7 +184,7 @@ describe('the result of a Python handler', { skip, concurrency: 2 }, () => {
     const program = `
 import replicated_log as module
 module.SETTLE_S = module.WAIT_S = 600  # A busy machine must not cause a retry.
-stop, result = threading.Event(), {"messages": ["b", "c"], "w": 1}
+stop, result = threading.Event(), {"messages": ["b", "c"], "tags": [], "w": 1}
 ${setup}
 def handle(delivery):
     stop.set()
@@ -198,7 +198,7 @@ Log(*nodes).consume("jobs", handle, stop=stop)`;
     const { appends } = await handleOne(t, [accept]);
     assert.deepEqual(
       appends.map(({ headers, body }) => [headers['idempotency-key'], JSON.parse(body)]),
-      [['"input-1"', { messages: ['b', 'c'], w: 'majority' }]],
+      [['"input-1"', { messages: ['b', 'c'], tags: [], w: 'majority' }]],
     );
   });
 

@@ -64,7 +64,7 @@ log, stop = module.Log(url), threading.Event()
 importlib.reload(module)
 module.WAIT_S = 10
 log.append("a")
-log.consume("jobs", lambda _: stop.set() or {"message": "b"}, stop=stop)
+log.consume("jobs", lambda _: stop.set() or {"message": "b", "tags": []}, stop=stop)
 try: module.wait_s = 1
 except AttributeError: print(log.read())`;
     assert.equal(await run(t, program, (await startRecovered(t, [])).url), "['a', 'b']\n");

@@ -13,7 +13,7 @@ def consume(log, value, **options):
     log.consume("jobs", lambda _: stop.set() or value, tags=["job"], maxAttempts=1, stop=stop, **options)
 log = Log(*nodes)
 `;
-const RESULT = '{"message": "secret"}';
+const RESULT = '{"message": "secret", "tags": []}';
 /** Like the wrappers of the library wrapt, it compares equal to the method that it wraps. */
 const PROXY = `
 class Proxy:
@@ -47,7 +47,7 @@ describe('an override of append in Python', { skip, concurrency: 2 }, () => {
     });
   }
 
-  for (const value of ['None', '{"messages": []}']) {
+  for (const value of ['None', '{"messages": [], "tags": []}']) {
     it(`does not affect a worker whose handler returns ${value}`, async (t) => {
       const { client, errors } = await run(t, `consume(Encoding(*nodes), ${value})`);
       assert.deepEqual([errors, (await client.consumer('jobs')).acked], ['', 1]);

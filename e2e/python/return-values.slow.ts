@@ -10,6 +10,7 @@ const FUTURE = /wait for its result.*, and return None$/;
 const AWAITABLE = /asyncio\.gather, and return None$/;
 const ITERATOR = /loop over it, and return None$/;
 const KEYS = /return only \{"message": \.\.\., "tags": \[\.\.\.\]\}, or None$/;
+const TAGS = /needs tags, which may be \[\]; return /;
 
 /** Python expressions, with the advice of their dead letters. */
 const MISTAKES = Object.entries({
@@ -17,7 +18,12 @@ const MISTAKES = Object.entries({
   '{secret: 1, "messages": [secret]}': KEYS,
   '{"id": 7, "message": None}': KEYS,
   '{**entry, "tags": ["done"]}': KEYS,
-  '[None, {"message": secret}]': /return \{"messages": \[\.\.\.\]\}, or None$/,
+  '[None, {"message": secret}]': /return \{"messages": \[\.\.\.\], "tags"/,
+  '{"message": secret}': TAGS,
+  '{"messages": [secret], "tags": None}': TAGS,
+  '[{"mail": Future()} for _ in range(5000)]': FUTURE,
+  '[0] * 999 + [Future()]': FUTURE,
+  '{"rows": [0] * 5000, "mail": Future()}': FUTURE,
   'Future()': FUTURE,
   '[[Future()]]': FUTURE,
   '{Future()}': FUTURE,
@@ -42,7 +48,10 @@ const IGNORED = [
   'cycle',
   'io.StringIO(secret)',
   'ThreadPoolExecutor().map(str, secret)',
-  '{"messages": []}',
+  '{"messages": [], "tags": []}',
+  // Each of these fails if the worker reads more than 1,000 items.
+  'Bounded(range(5000))',
+  '{"rows": Bounded(range(5000))}',
 ];
 
 const HANDLERS = [
@@ -52,7 +61,13 @@ const HANDLERS = [
 ] as const;
 
 /** Runs a worker whose handler returns the value of each expression. */
-async function run(t: TestContext, expressions: string[], keyword: string, concurrency: string) {
+async function run(
+  t: TestContext,
+  expressions: string[],
+  keyword: string,
+  concurrency: string,
+  maxAttempts = 5,
+) {
   const master = await startRecovered(t, []);
   const client = clientOf([master]);
   await client.append(expressions, { tags: ['job'] });
@@ -66,10 +81,14 @@ cycle.append(cycle)
 threading.Thread(target=other_loop.run_forever, daemon=True).start()
 asyncio.run_coroutine_threadsafe(asyncio.sleep(0), other_loop).result()
 async def generate(): yield
+class Bounded(list):
+    def __iter__(self):
+        yield from range(1000)
+        raise AssertionError("the check has no bound")
 ${keyword} handle(entry):
     if entry["seq"] == ${expressions.length}: stop.set()
     return eval(entry["message"])
-Log(*nodes).consume("jobs", handle, tags=["job"], stop=stop, concurrency=${concurrency})`;
+Log(*nodes).consume("jobs", handle, tags=["job"], stop=stop, concurrency=${concurrency}, maxAttempts=${maxAttempts})`;
   await python(t, [master], program).succeeded();
   const { messages } = await client.read({ from: expressions.length + 1 });
   const { acked } = await client.consumer('jobs');
@@ -91,8 +110,16 @@ for (const [subject, keyword, concurrency] of HANDLERS) {
       assert.ok(!JSON.stringify(dead).includes(SECRET));
     });
 
+    it('counts as raised if it is an exception', async (t) => {
+      const { acked, dead } = await run(t, ['ValueError("declined")'], keyword, concurrency, 1);
+      assert.deepEqual([acked, dead.map(({ error }) => error)], [0, ['ValueError: declined']]);
+    });
+
     it('is appended if it has only the keys of a result, and otherwise ignored', async (t) => {
-      const expressions = [...IGNORED, '{"message": "a", "unless": {"tags": ["none"]}, "w": 1}'];
+      const expressions = [
+        ...IGNORED,
+        '{"message": "a", "tags": [], "unless": {"tags": ["none"]}, "w": 1}',
+      ];
       assert.deepEqual(await run(t, expressions, keyword, concurrency), {
         appended: ['a'],
         acked: expressions.length,

@@ -15,7 +15,7 @@ vars(os).pop("fork", None), vars(os).pop("register_at_fork", None)
 vars(signal).pop("SIGHUP", None), vars(signal).pop("SIGQUIT", None)
 from unittest import mock
 sys.modules.update({name: mock.Mock() for name in ("django", "django.db", "shop", "shop.jobs")})
-sys.modules["shop.jobs"].send_receipt = lambda _: stop.set() or {"message": "receipt"}
+sys.modules["shop.jobs"].send_receipt = lambda _: stop.set() or {"message": "receipt", "tags": []}
 `;
 
 it("the manual's Python worker runs without os.register_at_fork", { skip }, async (t) => {

@@ -23,7 +23,16 @@ export const WORK_BUGS: FeatureBugs = {
     'work: a return value is a result': {
       text: 'this.#succeed(resolved),',
       replacement: 'this.#succeed(resolved) ?? resolved,',
-      guarantee: 'The return value of a handler is ignored',
+      guarantee: 'The return value of a handler is never appended',
+    },
+    'work: a returned error is ignored': {
+      text: 'if (countsAsThrown(value)) throw value;',
+      guarantee: 'A returned error counts as thrown',
+    },
+    'work: a returned event is ignored': {
+      text: 'rejectEvents(value,',
+      replacement: 'rejectEvents(null,',
+      guarantee: 'A returned event makes a dead letter',
     },
     'work: a job that throws after an emit succeeds': {
       text: 'return this.#fail(error);',
@@ -84,6 +93,17 @@ export const WORK_BUGS: FeatureBugs = {
       text: 'if (waitsForRoom && isLogFull(error))',
       replacement: 'if (false)',
       guarantee: 'An abort ends the wait for room',
+    },
+  },
+  'src/lib/sdk/client/consume/return-value.ts': {
+    'work: a result needs no tags': {
+      text: "(readProperty(value, 'tags') ?? null) === null",
+      replacement: 'false',
+      guarantee: 'A returned message without `tags` is not appended',
+    },
+    'work: the check of a return value has no bound': {
+      text: 'total += 1;',
+      guarantee: 'The check of a return value examines at most 2,000 items',
     },
   },
   'src/lib/sdk/events/final-failure.ts': {

@@ -35,7 +35,7 @@ describe('a worker retries a 408, and loses no attempt', () => {
     const stop = new AbortController();
     await clientOf([proxy]).consume('jobs', { tags: ['job'], signal: stop.signal }, (entry) => {
       stop.abort();
-      return { message: `attempt ${entry.attempt}` };
+      return { message: `attempt ${entry.attempt}`, tags: [] };
     });
     await verify();
   });
@@ -46,7 +46,7 @@ describe('a worker retries a 408, and loses no attempt', () => {
 stop = threading.Event()
 def handle(entry):
     stop.set()
-    return {"message": f"attempt {entry['attempt']}"}
+    return {"message": f"attempt {entry['attempt']}", "tags": []}
 Log(*nodes).consume("jobs", handle, tags=["job"], stop=stop)`;
     await python(t, [proxy], program).succeeded();
     await verify();

@@ -90,7 +90,7 @@ class Application {
     };
     await this.client.consume('mailer', options, ({ message }) => {
       this.handled += 1;
-      return { message: formatResult(message) };
+      return { message: formatResult(message), tags: [] };
     });
   }
 }

@@ -115,7 +115,7 @@ describe('consume', () => {
     const onError = (_: unknown, { seq }: Delivery) => void failed.push(seq);
     startWorker(t, client, { ...PATIENT, maxAttempts: 2, onError }, ({ seq }) => {
       if (isFixed) return null;
-      if (seq === 3) return { message: 'a', messages: ['b'] };
+      if (seq === 3) return { message: 'a', messages: ['b'], tags: [] };
       throw Object.assign(new Error(`no ${seq}`), { retryMs: 0 });
     });
     await untilCounts(client, 0, 0, 3);

@@ -38,7 +38,7 @@ export const RESET_SCENARIOS: readonly Scenario[] = [
     name: 'appends no second result in a replay, unless the reset has newKeys',
     except: NO_RESULTS,
     settings: { tags: [JOB_TAG] },
-    messages: [returning({ message: 'result' })],
+    messages: [returning({ message: 'result', tags: [] })],
     async run(f) {
       f.start();
       await f.waitForStatus({ acked: 1 });

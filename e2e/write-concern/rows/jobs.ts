@@ -26,7 +26,7 @@ type Work = (
 
 export const JOB_ROWS: readonly Row[] = [
   buildWorkerRow('consume', (log, { id, text }, options) =>
-    log.consume(id, options, () => ({ message: text })),
+    log.consume(id, options, () => ({ message: text, tags: [] })),
   ),
   buildWorkerRow('work', (log, cell, options) =>
     createEvents(log).work(cell.id, options, { job: ({ emit }) => emit(buildEvent(cell)) }),

@@ -50,7 +50,7 @@ it('a stub of fetch gets the next pull of a worker with a pull stream', async (t
   let lastId: string | undefined;
   const worker = startWorker(t, log, {}, ({ id }) => {
     // Each result is the next job.
-    if (findStream('{"pull":') === undefined) return { message: 'job' };
+    if (findStream('{"pull":') === undefined) return { message: 'job', tags: [] };
     lastId = id;
     t.mock.method(globalThis, 'fetch', async (url: string, init: RequestInit) => {
       const request = new Request(url, init);

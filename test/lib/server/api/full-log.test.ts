@@ -41,6 +41,7 @@ describe('a log that holdRetention has filled', () => {
     const workers = range(1, 3).map(() =>
       client.consume('mailer', { ...HOLD, signal: stop.signal }, () => ({
         message: 'y'.repeat(1000),
+        tags: [],
       })),
     );
     const drained = waitFor('the trim', () => log.start === 2 * length);

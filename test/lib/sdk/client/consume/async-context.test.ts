@@ -56,7 +56,7 @@ describe('the context that a handler has entered applies', () => {
     t.mock.method(client, 'append', async () => void seen.push(tenant.getStore()));
     startWorker(t, client, {}, () => {
       tenant.enterWith('ann');
-      return { message: 'done' };
+      return { message: 'done', tags: [] };
     });
     await waitFor('the append', () => seen.length === 1);
     assert.deepEqual(seen, ['ann']);

@@ -54,7 +54,7 @@ function createHanging() {
     signals.push(signal);
     if (seq > 1) return null;
     await finish.opened;
-    return { message: 'late' };
+    return { message: 'late', tags: [] };
   };
   return { signals, finish, handler, started: () => waitFor('the handler', () => signals[0]) };
 }
@@ -104,7 +104,7 @@ describe('handlerTimeoutMs', () => {
   it('does not limit the append of a result', async (t) => {
     const pause = mockPauses(t);
     const options = { handlerTimeoutMs: NEVER_MS };
-    const { node, errors } = await start(t, options, () => ({ message: 'result' }));
+    const { node, errors } = await start(t, options, () => ({ message: 'result', tags: [] }));
     await waitFor('the append', () => node.seen.some(({ url }) => url.startsWith('/messages')));
     pause(NEVER_MS);
     await waitFor('an extension', () => node.sent('extend').length > 0);

@@ -8,7 +8,7 @@ import { gate } from '../../../../../harness/sdk/client/consume/support.ts';
 import { clientOf } from '../../../../../harness/sdk/client/support.ts';
 import { startRecovered } from '../../../../../harness/support/nodes/local.ts';
 import { waitFor } from '../../../../../harness/support/wait.ts';
-import { PermanentError, type ReplicatedLogClient } from '../../../../../src/client.ts';
+import { PermanentError, type ReplicatedLogClient, Snooze } from '../../../../../src/client.ts';
 import { EventLog, event } from '../../../../../src/events.ts';
 
 const SECRET = 'ann@example.org';
@@ -17,6 +17,9 @@ const OPTIONS = { tags: ['job'], onError() {}, onWarning() {} };
 const PROMISES = /return Promise\.all/;
 const ITERATOR = /loop over it, and return nothing$/;
 const FIELDS = /return only \{ message, tags \}, or nothing$/;
+const TAGS = /needs tags, which may be \[\]; return \{ message, tags \}, or nothing$/;
+const EMIT = /pass it to emit\(\), or return nothing$/;
+const ITEMS_MAX = 1000;
 
 const pend = () => new Promise(() => {});
 const createCycle = () => {
@@ -36,6 +39,7 @@ class Model {
 
 class Reply {
   readonly message = 'a';
+  readonly tags = [];
   describe() {}
 }
 
@@ -59,6 +63,13 @@ const UNFINISHED: readonly Mistake[] = [
   ['an async generator', () => (async function* () {})(), ITERATOR],
   ['an array of generators', () => [(function* () {})()], ITERATOR],
   ['an iterator', () => [pend()].values(), ITERATOR],
+  ['a promise as the 1,000th item', () => [...Array(ITEMS_MAX - 1), pend()], PROMISES],
+  [
+    'many rows with promises',
+    () => Array.from({ length: 5000 }, () => ({ mail: pend() })),
+    PROMISES,
+  ],
+  ['a promise beside a large array', () => ({ rows: Array(1e6), mail: pend() }), PROMISES],
 ];
 
 const NOT_RESULTS: readonly Mistake[] = [
@@ -66,8 +77,24 @@ const NOT_RESULTS: readonly Mistake[] = [
   ['a row with messages', () => ({ [SECRET]: 1, messages: [SECRET] }), FIELDS],
   ['a row whose message is null', () => ({ id: 7, message: null }), FIELDS],
   ['a model with getters', () => new Model(), FIELDS],
-  ['an Error', () => new Error(SECRET), FIELDS],
+  ['a response with only a message', () => ({ message: SECRET }), TAGS],
+  ['messages without tags', () => ({ messages: [SECRET] }), TAGS],
+  ['a message whose tags are undefined', () => ({ message: SECRET, tags: undefined }), TAGS],
+  ['a message whose tags are null', () => ({ message: SECRET, tags: null }), TAGS],
   ['an array of results', () => [null, { message: SECRET }], /return \{ messages, tags \}/],
+];
+
+const EVENTS: readonly Mistake[] = [
+  ['an event', () => ({ type: 'done', to: SECRET }), EMIT],
+  ['an array with an event', () => [null, { type: 'done' }], EMIT],
+  ["another event of the job's type", () => ({ type: 'job' }), EMIT],
+];
+
+const ERRORS: readonly (readonly [name: string, create: () => unknown])[] = [
+  ['an Error', () => new Error('declined')],
+  ['an Error of another realm', () => runInNewContext('new RangeError("declined")')],
+  ['a DOMException', () => new DOMException('declined')],
+  ['an error that only inherits', () => Object.create(new Error('declined'))],
 ];
 
 const IGNORED: readonly (readonly [name: string, create: () => unknown])[] = [
@@ -75,6 +102,8 @@ const IGNORED: readonly (readonly [name: string, create: () => unknown])[] = [
   ['a row without a message', () => ({ id: 7 })],
   ['an array of rows', () => [{ id: 7, message: SECRET }]],
   ['a cycle', createCycle],
+  ['an object of an undefined type', () => ({ type: 'basic' })],
+  ["a row with the job's type", () => [{ id: 7, type: 'job' }]],
   ['a Response', () => new Response(SECRET)],
   ['an object with an unread body', () => ({ body: new Response(SECRET).body })],
   ['an instance that has a promise', () => [Object.assign(new Reply(), { closed: pend() })]],
@@ -93,7 +122,11 @@ type Start = (
 const consume: Start = (client, handler, options) =>
   client.consume('jobs', { ...OPTIONS, ...options }, handler as never);
 const work: Start = (client, job, options) =>
-  new EventLog(client, { job: event() }).work('jobs', { ...OPTIONS, ...options }, { job });
+  new EventLog(client, { job: event(), done: event() }).work(
+    'jobs',
+    { ...OPTIONS, ...options },
+    { job },
+  );
 const asyncWork: Start = (client, handler, options) => work(client, async () => handler(), options);
 const onFinalFailure: Start = (client, handler, options) =>
   work(client, () => Promise.reject(new PermanentError('failed')), {
@@ -106,21 +139,31 @@ interface Nack {
   readonly permanent?: boolean;
 }
 
+const deliverJob = () => deliver([1], 'c', { message: JOB, tags: ['job'] });
+
 /** Runs one job, and returns its nack, or undefined after an ack. The node would not respond to an append. */
 async function settle(t: TestContext, start: Start, handler: () => unknown, options = {}) {
-  const node = await scriptedNode(t, {
-    fetches: [deliver([1], 'c', { message: JOB, tags: ['job'] })],
-  });
+  const node = await scriptedNode(t, { fetches: [deliverJob()] });
   start(node.client, handler, options).catch(() => {});
   await waitFor('the settlement', () => node.sent('ack').length + node.sent('nack').length > 0);
   return node.sent('nack')[0] as Nack | undefined;
 }
 
 for (const [subject, start, mistakes, ignored] of [
-  ['consume', consume, [...UNFINISHED, ...NOT_RESULTS], IGNORED],
-  ['work', work, UNFINISHED, [...IGNORED, ...NOT_RESULTS]],
-  ['an async handler of work', asyncWork, UNFINISHED.slice(0, 1), NOT_RESULTS.slice(0, 1)],
-  ['onFinalFailure', onFinalFailure, UNFINISHED.slice(0, 1), NOT_RESULTS.slice(0, 1)],
+  ['consume', consume, [...UNFINISHED, ...NOT_RESULTS], [...IGNORED, ...EVENTS]],
+  ['work', work, [...UNFINISHED, ...EVENTS], [...IGNORED, ...NOT_RESULTS]],
+  [
+    'an async handler of work',
+    asyncWork,
+    [...UNFINISHED.slice(0, 1), ...EVENTS],
+    NOT_RESULTS.slice(0, 1),
+  ],
+  [
+    'onFinalFailure',
+    onFinalFailure,
+    [...UNFINISHED.slice(0, 1), ...EVENTS],
+    NOT_RESULTS.slice(0, 1),
+  ],
 ] as const) {
   describe(`the return value in ${subject}`, () => {
     for (const [name, create, advice] of mistakes) {
@@ -138,11 +181,31 @@ for (const [subject, start, mistakes, ignored] of [
       });
     }
 
+    for (const [name, create] of ERRORS) {
+      it(`counts as thrown: ${name}`, async (t) => {
+        const nack = await settle(t, start, create);
+        assert.match(nack?.error ?? '', /declined/);
+        assert.equal(Boolean(nack?.permanent), start === onFinalFailure);
+      });
+    }
+
+    it('snoozes the job if it is a Snooze', async (t) => {
+      const node = await scriptedNode(t, { fetches: [deliverJob()] });
+      start(node.client, () => new Snooze(7)).catch(() => {});
+      await waitFor('the snooze', () => node.sent('snooze').length > 0);
+      assert.deepEqual(node.sent('ack'), []);
+    });
+
+    it('makes a dead letter if it is a PermanentError', async (t) => {
+      assert.equal((await settle(t, start, () => new PermanentError('no')))?.permanent, true);
+    });
+
     // The test runner fails a test that has an unhandled rejection.
     it('has promises that may reject later', async (t) => {
       const late = gate();
       const reject = () => late.opened.then(() => assert.fail('unhandled'));
-      assert.ok(await settle(t, start, () => [reject(), { nested: new Set([reject()]) }]));
+      const many = () => Array.from({ length: 2 * ITEMS_MAX }, reject);
+      assert.ok(await settle(t, start, () => [reject(), { nested: new Set([reject()]) }, many()]));
       late.open();
       await nextTurn();
     });
@@ -160,6 +223,40 @@ for (const [subject, start, mistakes, ignored] of [
   });
 }
 
+it("ignores the job's own event as the return value in work", async (t) => {
+  const returnEvent = (job?: { event: unknown }) => job?.event;
+  assert.equal(await settle(t, work, returnEvent), undefined);
+});
+
+for (const [subject, start] of Object.entries({ consume, work })) {
+  for (const [name, collect] of Object.entries<(rows: object[]) => unknown>({
+    'an array': (rows) => rows,
+    'a Set': (rows) => new Set(rows),
+    'a Map': (rows) => new Map(rows.entries()),
+    'a record': (rows) => ({ ...rows }),
+    'nested arrays': (rows) => [0, 1, 2, 3].map((at) => rows.slice(at * 5000)),
+  })) {
+    it(`examines at most 2,000 items of a return value in ${subject}: ${name}`, async (t) => {
+      const examined = new Set<object>();
+      const traps = { getPrototypeOf: note, get: note, has: note };
+      function note(row: object) {
+        examined.add(row);
+        return null as never;
+      }
+      const rows = Array.from({ length: 20 * ITEMS_MAX }, () => new Proxy({}, traps));
+      assert.equal(await settle(t, start, () => collect(rows)), undefined);
+      assert.ok(examined.size <= 2 * ITEMS_MAX, `${examined.size} items`);
+    });
+  }
+}
+
+it('lists the keys of a large record once, however many jobs return it', async (t) => {
+  const ownKeys = t.mock.fn(Reflect.ownKeys);
+  const record = new Proxy({ ...Array(2 * ITEMS_MAX).fill(0) }, { ownKeys });
+  for (const start of [consume, work]) await settle(t, start, () => record);
+  assert.equal(ownKeys.mock.callCount(), 1);
+});
+
 it('passes the mistake of a handler to onFinalFailure', async (t) => {
   const errors: string[] = [];
   await settle(t, work, () => [pend()], {
@@ -173,7 +270,7 @@ it('appends an object that has only the fields of a result, whatever its class o
   const results = [
     new Reply(),
     runInNewContext('({ message: "b", tags: ["done"], unless: undefined })'),
-    Object.assign(Object.create(null), { messages: ['c'] }),
+    Object.assign(Object.create(null), { messages: ['c'], tags: [] }),
   ];
   await client.append(['1', '2', '3'], { tags: ['job'] });
   const stop = new AbortController();
