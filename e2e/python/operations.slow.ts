@@ -68,9 +68,18 @@ show()`;
       '4:dead',
       '2:retrying 3:dead',
       '6:dead 7:ready',
-      'consumer jobs: 1 of the messages have changed, and may not be discarded; list them again',
+      'consumer jobs: 1 of the messages are not discarded, because they were listed before a retry, a replay or a reset; list them again',
       '6:dead',
     ]);
+  });
+
+  it('does not discard a dead letter that was retried after it was listed', async (t) => {
+    const program = `${BUSY}
+dead = log.pending_messages("jobs", state="dead", limit=2)
+log.retry_messages("jobs", dead[0])
+print(log.discard_messages("jobs", dead))
+show(from_=3, limit=1)`;
+    assert.deepEqual(await run(t, program), ['1', '3:ready']);
   });
 
   it('retries only the named messages, also of more than 10,000 seqs', async (t) => {

@@ -106,6 +106,12 @@ export const WORK_BUGS: FeatureBugs = {
       guarantee: 'The check of a return value examines at most 2,000 items',
     },
   },
+  'src/lib/server/consumers/consumer.ts': {
+    "work: a retry keeps a dead letter's ids": {
+      text: 'expireIds(message);',
+      guarantee: 'A discard does not drop a job that was retried after it was listed',
+    },
+  },
   'src/lib/sdk/events/final-failure.ts': {
     'work: onFinalFailure has no extra delivery': {
       text: 'maxAttempts: maxAttempts + 1',

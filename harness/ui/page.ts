@@ -20,6 +20,7 @@ interface Modules {
   'data/cluster-state.js': typeof import('../../src/lib/ui/data/cluster-state.js');
   'data/faults.js': typeof import('../../src/lib/ui/data/faults.js');
   'data/consumer-monitor.js': typeof import('../../src/lib/ui/data/consumer-monitor.js');
+  'data/consumers.js': typeof import('../../src/lib/ui/data/consumers.js');
   'data/json-tokens.js': typeof import('../../src/lib/ui/data/json-tokens.js');
   'data/samples.js': typeof import('../../src/lib/ui/data/samples.js');
   'data/search.js': typeof import('../../src/lib/ui/data/search.js');

@@ -91,8 +91,7 @@ export async function discard(action: ActionCall): Promise<void> {
     ? (await client.pendingMessages(name, { tags })).filter(isDeadOrDelayed)
     : await client.deadLetters(name, { tags });
   const messages = candidates.filter(({ seq }) => seqs.size === 0 || seqs.has(seq));
-  await client.discardMessages(name, messages);
-  await printCount(action, 'discarded', messages.length);
+  await printCount(action, 'discarded', await client.discardMessages(name, messages));
 }
 
 /** A blocked message gets an id only when it is first, and workers would then take it, so this needs a pause. */
@@ -107,8 +106,7 @@ async function discardKey({ call, client, name }: ActionCall, key: string): Prom
   for (;;) {
     const [first, second] = await client.pendingMessages(name, { key, limit: 2 });
     if (first === undefined) break;
-    await client.discardMessages(name, [first]);
-    discarded += 1;
+    discarded += await client.discardMessages(name, [first]);
     next = second;
   }
   await printResult(call, { name, discarded }, `messages discarded: ${discarded}`);

@@ -1,6 +1,6 @@
 /**
  * Selects pending messages, and checks that they are unchanged before a retry or a discard. A node
- * does not check that: the ack of an old id still drops a message that was retried.
+ * checks only the discard of a dead letter: the ack of any other old id still drops its message.
  */
 
 /** @import { PendingMessage } from './responses.d.ts' */

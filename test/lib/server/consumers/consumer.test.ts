@@ -170,6 +170,58 @@ describe('the ack timeout', () => {
   });
 });
 
+describe('a retry of a dead letter', () => {
+  const ONCE = { maxAttempts: 1, ackTimeoutMs: 100 };
+  const findListedId = (harness: ConsumerHarness) => ({
+    ...harness.id(1),
+    serial: harness.listPending()[0]?.serial as number,
+  });
+  const later: Record<string, (harness: ConsumerHarness) => unknown> = {
+    'is ready': () => {},
+    'is in flight': (harness) => harness.delivers(1),
+    'is dead again': (harness) => harness.delivers(1).nack(1),
+    'has a new master': (harness) => harness.takeOver(),
+  };
+
+  for (const settings of [ONCE, { ...ONCE, ...BY_KEY }]) {
+    for (const [state, advance] of Object.entries(later)) {
+      it(`makes its earlier ids finish nothing while it ${state}: ${Object.keys(settings)}`, () => {
+        const harness = consumerOf(['k:a'], settings).delivers(1).nack(1);
+        const ack = [harness.id(1), findListedId(harness)];
+        advance(harness.retries({}, 1));
+        assert.deepEqual(harness.settle({ ack }), [1, 1]);
+        assert.equal(harness.listPending().length, 1);
+        harness.settle({ ack: [findListedId(harness)] });
+        assert.deepEqual(harness.listPending(), []);
+      });
+    }
+  }
+
+  it('revives no id when it alternates with replays of the key', () => {
+    const harness = consumerOf(['k:a'], { ...ONCE, ...BY_KEY });
+    const ack = [];
+    for (let step = 0; step < 30; step += 1) {
+      ack.push(findListedId(harness.delivers(1).nack(1)));
+      if (step % 3 === 0) harness.replay({ from: 1, key: 'k:a' });
+      else harness.retries({}, 1);
+      harness.settle({ ack });
+    }
+    harness.delivers(1);
+  });
+
+  it('overrides a discard that waits for its turn, and can time out afterwards', () => {
+    const harness = consumerOf(['k:a'], { ...ONCE, ...BY_KEY })
+      .delivers(1)
+      .nack(1);
+    const { consumer } = harness;
+    const ack = [findListedId(harness)];
+    const discard = consumer.settle({ ack, nack: [], extend: [], release: [] }, 0, harness.time);
+    harness.retries({}, 1).run((log) => consumer.applyAcks(discard, 1, log));
+    assert.deepEqual(discard.ignored, ack);
+    harness.delivers(1).tick(100).has({ dead: 1 });
+  });
+});
+
 describe('a nack', () => {
   it('delays the message by 1 s, doubling, until it is a dead letter', () => {
     const harness = consumerOf(1).delivers(1);

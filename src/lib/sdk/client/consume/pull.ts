@@ -32,6 +32,8 @@ export interface Pulled {
   readonly expired: readonly string[];
   /** The expired ids that predate a reset, or belong to a deleted consumer. */
   readonly superseded?: readonly string[];
+  /** The other expired ids whose ack has finished nothing, as after a retry of their dead letter. */
+  readonly ignored?: readonly string[];
   readonly skipped?: number;
   readonly stopped?: string;
   /** Any other limit that stops the consumer. */

@@ -87,6 +87,7 @@ export function formatReport(report: PullReport): string {
   const rest = JSON.stringify({
     expired: report.expired.map(deliveryIdText),
     superseded: report.superseded.length > 0 ? report.superseded.map(deliveryIdText) : undefined,
+    ignored: report.ignored?.map(deliveryIdText),
     skipped: report.skipped || undefined,
     stopped: report.isStopped ? TOO_MANY_DEAD : undefined,
     warning: report.warning,

@@ -42,6 +42,8 @@ export interface Settlement {
 export interface Settled {
   /** The ids that were not in flight. */
   readonly expired: DeliveryId[];
+  /** The expired acks that have finished nothing, because a retry or a replay of its key has restarted the message. */
+  readonly ignored: DeliveryId[];
   /** The acks that need a read of the log, by descending seq. They take effect in `applyAcks`. */
   readonly pendingAcks: DeliveryId[];
 }
