@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ReplicatedLogClient } from 'replicated-log';
 import { EventLog, event } from 'replicated-log/events';
 
-const { VERSION, NODES, TOKEN, RATES } = process.env;
+const { VERSION, NODES, TOKEN, RATES, SINCE } = process.env;
 const log = new ReplicatedLogClient({ nodes: NODES.split(','), token: TOKEN });
 const hook = event((e) => ['to:hooks', `tenant:${e.tenant}`]);
 const events = new EventLog(log, {
@@ -37,8 +37,12 @@ await Promise.all([
     { ...options, tags: ['to:billing'], orderBy: 'schedule:' },
     { 'billing-due': ({ event, emit }) => emit({ type: 'billed', at: event.at }) },
   ),
-  events.schedule('billing', { everyMs: 1000, missed: 'all', signal }, (at) => ({
-    type: 'billing-due',
-    at: at.getTime(),
-  })),
+  events.schedule(
+    'billing',
+    { everyMs: 1000, since: new Date(SINCE), missed: 'all', signal },
+    (at) => ({
+      type: 'billing-due',
+      at: at.getTime(),
+    }),
+  ),
 ]);

@@ -52,11 +52,13 @@ it('deploys a new job type, rolls back and deploys again, while masters are kill
   const events = new EventLog(log, DEFINITIONS);
 
   const runs: CommandRun[] = [];
+  const SINCE = new Date().toISOString();
   const start = async (VERSION: string) => {
     const env = { NODES: members.urls.join(), TOKEN: TOKENS.APPEND_TOKEN };
     const run = new CommandRun(t, [process.execPath, app], {
       ...env,
       VERSION,
+      SINCE,
       RATES: JSON.stringify(RATES),
     });
     runs.push(run);

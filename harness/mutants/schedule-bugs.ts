@@ -35,16 +35,18 @@ export const SCHEDULE_BUGS: FeatureBugs = {
       guarantee: 'The allowance for clock skew is at most a quarter of the retention',
     },
   },
-  'src/lib/sdk/events/schedule.ts': {
-    'schedule: a new schedule begins in the past': {
-      text: '#fallback = Date.now();',
-      replacement: '#fallback = 0;',
-      guarantee: 'A new schedule begins after now, and appends no tick early',
+  'src/lib/sdk/events/tick-times.ts': {
+    'schedule: since defaults to now': {
+      text: 'if (since === undefined)',
+      replacement: 'if (since === undefined) return Date.now(); if (false)',
+      guarantee: 'A schedule without `since` is rejected',
     },
+  },
+  'src/lib/sdk/events/schedule.ts': {
     'schedule: a tick is appended an hour early': {
       text: 'if (at > Date.now())',
       replacement: 'if (at > Date.now() + 3_600_000)',
-      guarantee: 'A new schedule begins after now, and appends no tick early',
+      guarantee: 'A new schedule begins after `since`, and appends no tick early',
     },
     'schedule: all missed ticks are appended by default': {
       text: "missed = 'latest',",
@@ -67,7 +69,7 @@ export const SCHEDULE_BUGS: FeatureBugs = {
       guarantee: 'A schedule outlasts a full log',
     },
     'schedule: a trimmed tick counts as missed': {
-      text: 'this.#fallback = until;',
+      text: 'await this.#skipTrimmed(state, trimmedTime);',
       guarantee: 'A tick that retention has removed is not repeated',
     },
     'schedule: a remembered tick overrides the log': {
@@ -76,8 +78,8 @@ export const SCHEDULE_BUGS: FeatureBugs = {
       guarantee: "After a restore, a schedule continues from the backup's newest tick",
     },
     'schedule: since is no fallback': {
-      text: 'this.#fallback = this.#since;',
-      replacement: ';',
+      text: '(state)) this.#fallback = this.#since;',
+      replacement: '(state)) this.#fallback = Date.now();',
       guarantee: 'With `since`, a downtime below half the retention misses no tick',
     },
     'schedule: all clocks agree': {
@@ -91,8 +93,9 @@ export const SCHEDULE_BUGS: FeatureBugs = {
       guarantee: 'With `since`, a schedule continues from a retained tick',
     },
     'schedule: since takes any conflict for its tick': {
-      text: 'isMatch && this.#since === null',
-      replacement: 'isMatch',
+      text: 'await this.#backOff(error);',
+      replacement:
+        'if (error instanceof ConflictError) this.#noteTick(at); await this.#backOff(error);',
       guarantee: "With `since`, a result with the schedule's tag loses no tick",
     },
     'schedule: a wait ends without a last read': {
@@ -106,7 +109,7 @@ export const SCHEDULE_BUGS: FeatureBugs = {
       guarantee: 'Skipping a tick that is younger than the retention causes a warning',
     },
     'schedule: a retained tick overrides since': {
-      text: 'this.#since ?? newest',
+      text: 'Math.max(newest, this.#since)',
       replacement: 'newest',
       guarantee: 'No tick at or before `since` is appended',
     },

@@ -10,6 +10,7 @@ import {
   HOUR_MS,
   HOURLY,
   listTicks,
+  SINCE,
   setUpClock,
   startSchedule,
   TICKS,
@@ -31,7 +32,7 @@ const tickAt =
   (after: Date) =>
     times.map((time) => new Date(time)).find((tick) => tick > after) ?? null;
 
-it('begins after now, at a multiple of everyMs, and tags the event', async (t) => {
+it('begins after since, at a multiple of everyMs, and tags the event', async (t) => {
   const { log, setClock } = await setUpClock(t, timeAt('00:00'));
   await startSchedule(t, log, HOURLY).settle();
   assert.deepEqual(await listTicks(log), []);
@@ -66,7 +67,11 @@ it('appends a tick at majority', async (t) => {
   const { log } = await setUpClock(t, timeAt('01:00'));
   await appendTick(log, timeAt('00:00'));
   const { mock } = t.mock.method(log, 'append');
-  await new EventLog(log, TICKS).schedule('s', { next: tickAt(timeAt('01:00')) }, buildTick);
+  await new EventLog(log, TICKS).schedule(
+    's',
+    { next: tickAt(timeAt('01:00')), since: SINCE },
+    buildTick,
+  );
   assert.deepEqual(
     mock.calls.map((call) => call.arguments[1]?.w),
     ['majority'],
@@ -114,7 +119,7 @@ it('waits above 24.8 days, and notices that the machine has slept past the tick'
 it('finds the latest of 1.5 billion missed ticks', async (t) => {
   const { log } = await setUpClock(t, '2020-01-01T00:30:07.999Z');
   await appendTick(log, new Date(0).toISOString());
-  startSchedule(t, log, { everyMs: 1000 });
+  startSchedule(t, log, { everyMs: 1000, since: new Date(0) });
   assert.equal((await waitForTick(log, '2020-01-01T00:30:07.000Z')).length, 2);
 });
 
@@ -130,6 +135,7 @@ it('lets the event loop run during a search for missed ticks', async (t) => {
   await appendTick(log, new Date(0).toISOString());
   let calls = 0;
   const schedule = startSchedule(t, log, {
+    since: new Date(0),
     next(after) {
       if (++calls === 2) setImmediate(schedule.stop);
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1);
@@ -149,7 +155,7 @@ for (const [change, start, expected] of [
   it(`appends one tick a night with croner across the ${change} change of daylight saving time`, async (t) => {
     const { log, setClock } = await setUpClock(t, `${start}T12:00:00Z`);
     const nightly = new Cron('30 3 * * *', { timezone: 'Europe/Kyiv' });
-    const options = { next: (after: Date) => nightly.nextRun(after) };
+    const options = { next: (after: Date) => nightly.nextRun(after), since: new Date(Date.now()) };
     const ticks = expected.map((time) => `2026-${time}:00.000Z`);
     const first = startSchedule(t, log, options);
     for (const tick of ticks) {
@@ -176,7 +182,11 @@ it('finds the latest tick of croner after years, in the hour that occurs twice',
 it('resolves after the last tick when next returns null', async (t) => {
   const { log } = await setUpClock(t, timeAt('09:00'));
   await appendTick(log, timeAt('00:00'));
-  await new EventLog(log, TICKS).schedule('s', { next: tickAt(...listHours(1, 3)) }, buildTick);
+  await new EventLog(log, TICKS).schedule(
+    's',
+    { next: tickAt(...listHours(1, 3)), since: SINCE },
+    buildTick,
+  );
   assert.deepEqual(await listTicks(log), [timeAt('00:00'), timeAt('03:00')]);
 });
 
@@ -184,7 +194,7 @@ it("puts its tags before the event's own that begin with at: or schedule:", asyn
   const { log } = await setUpClock(t, timeAt('09:00'));
   await appendTick(log, timeAt('00:00'));
   const own = ['schedule:other', `at:${timeAt('08:00')}`, 'to:a'];
-  const options = { next: tickAt(...listHours(1, 2)), missed: 'all' } as const;
+  const options = { next: tickAt(...listHours(1, 2)), since: SINCE, missed: 'all' } as const;
   await new EventLog(log, TICKS).schedule('s', options, (at) => ({ ...buildTick(at), own }));
   assert.deepEqual(
     (await collected(log.readAll({ from: 2 }))).map(({ tags }) => tags),
@@ -207,7 +217,7 @@ it('begins a trace with each tick', async (t) => {
   await appendTick(log, timeAt('00:00'));
   const events = new EventLog(log, TICKS, { openTelemetry });
   await openTelemetry.trace.getTracer('test').startActiveSpan('start', async (span) => {
-    await events.schedule('s', { next: tickAt(timeAt('01:00')) }, buildTick);
+    await events.schedule('s', { next: tickAt(timeAt('01:00')), since: SINCE }, buildTick);
     span.end();
   });
   const spans = listSpans();
@@ -241,7 +251,7 @@ it('rejects for a bad result or an error of next or build, and appends nothing',
   const events = new EventLog(log, TICKS);
   for (const [options, build, error] of cases)
     await assert.rejects(
-      events.schedule('s', { ...options, onWarning() {} }, build as never),
+      events.schedule('s', { ...options, since: SINCE, onWarning() {} }, build as never),
       error,
     );
   assert.deepEqual(await listTicks(log), [timeAt('00:00')]);
@@ -298,7 +308,7 @@ it('clears its timer at an abort', async (t) => {
   const set = t.mock.method(globalThis, 'setTimeout');
   const clear = t.mock.method(globalThis, 'clearTimeout');
   const stop = new AbortController();
-  const options = { next: tickAt('2999-01-01'), signal: stop.signal };
+  const options = { next: tickAt('2999-01-01'), since: SINCE, signal: stop.signal };
   const running = new EventLog(client, TICKS).schedule('s', options, buildTick);
   await new Promise(setImmediate);
   stop.abort();

@@ -8,11 +8,15 @@ import { clientOf, collected } from '../client/support.ts';
 
 export const TICKS = { due: event<{ at: string; own?: string[] }>((e) => e.own ?? []) };
 export const HOUR_MS = 3_600_000;
-export const HOURLY = { everyMs: HOUR_MS };
+/** The time at which the day of `timeAt` begins. */
+export const SINCE = new Date('2020-01-01T00:00Z');
+export const HOURLY = { everyMs: HOUR_MS, since: SINCE };
 
 type Client = ConstructorParameters<typeof EventLog>[0] &
   Pick<ReplicatedLogClient, 'read'> &
   Partial<Pick<ReplicatedLogClient, 'health' | 'nodes'>>;
+/** `since` defaults to `SINCE`. */
+export type TestOptions = Partial<ScheduleOptions>;
 type Tick = ReturnType<typeof buildTick>;
 type Build = (at: Date) => Tick | Promise<Tick>;
 
@@ -44,9 +48,10 @@ const startShortTimer: StartTimer = (ms, run) => {
 export function runSchedule(
   log: Client,
   {
+    since = SINCE,
     startTimer = startShortTimer,
     ...options
-  }: ScheduleOptions & { signal: AbortSignal; startTimer?: StartTimer },
+  }: TestOptions & { signal: AbortSignal; startTimer?: StartTimer },
   build: Build = buildTick,
 ): Promise<void> {
   const { signal } = options;
@@ -61,14 +66,14 @@ export function runSchedule(
     read: (call) => log.read(removeTimer(call)),
     readAll: (call) => log.readAll(removeTimer(call)),
   });
-  return new EventLog(client, TICKS).schedule('s', { ...options, signal: withTimer }, build);
+  return new EventLog(client, TICKS).schedule('s', { ...options, since, signal: withTimer }, build);
 }
 
 /** Runs the schedule `s` with short timers until `stop` or the end of the test. */
 export function startSchedule(
   t: TestContext,
   log: Client,
-  options: ScheduleOptions,
+  options: TestOptions,
   build: Build = buildTick,
 ) {
   const controller = new AbortController();

@@ -1,5 +1,5 @@
 /** Warns when a schedule loses ticks, or is about to. Times are in ms since 1970. */
-import { CLOCK_SKEW_MS_MAX, type RetentionLimits } from './tick-retention.ts';
+import { CLOCK_SKEW_MS_MAX } from './tick-retention.ts';
 
 const USE_ARGUMENT =
   'so ticks may never become due; compute the tick from the argument alone, as in next: (after) => cron.nextRun(after)';
@@ -11,7 +11,6 @@ export class ScheduleWarnings {
   readonly #warn: (text: string) => void;
   #planned: { readonly after: number; readonly at: number } | null = null;
   #hasWarnedOfNext = false;
-  #hasWarnedOfInterval = false;
   #isTickInFuture = false;
 
   constructor(warn: (text: string) => void) {
@@ -37,14 +36,6 @@ export class ScheduleWarnings {
     if (this.#hasWarnedOfNext) return;
     this.#hasWarnedOfNext = true;
     this.#warn(`${cause}, ${USE_ARGUMENT}`);
-  }
-
-  checkInterval(intervalMs: number, { retainMs }: RetentionLimits): void {
-    if (this.#hasWarnedOfInterval || !retainMs || intervalMs <= retainMs) return;
-    this.#hasWarnedOfInterval = true;
-    this.#warn(
-      `a restart can skip a tick, because the interval exceeds RETAIN_MS (${retainMs} ms); set the option since to a fixed Date`,
-    );
   }
 
   checkNewestTick(time: number): void {

@@ -49,15 +49,15 @@ export interface ScheduleOptions {
   /** Instead of `everyMs`: returns the first tick after any given time, or null to end the schedule. */
   readonly next?: ((after: Date) => Date | null) | undefined;
   /**
-   * A fixed time, such as that of the first deploy. Only later ticks are appended, and a missed tick is
-   * noticed even if the log retains no earlier tick. By default, the schedule then begins after now.
+   * A fixed time, such as that of the first deploy. Only later ticks are appended, and each of those that
+   * the log lacks counts as missed.
    */
-  readonly since?: Date | undefined;
+  readonly since: Date;
   /** After downtime, `latest` (the default) appends only the newest missed tick, and `all` each, in order. */
   readonly missed?: 'latest' | 'all' | undefined;
   /** Stops the schedule, and the call resolves. */
   readonly signal?: AbortSignal | undefined;
-  /** Called once for each outage or full log, which the schedule outlasts, and when ticks are skipped or at risk; default a `ReplicatedLogWarning`. */
+  /** Called once for each outage or full log, which the schedule outlasts, and when ticks are skipped; default a `ReplicatedLogWarning`. */
   readonly onWarning?: ((text: string) => void) | undefined;
 }
 
@@ -95,12 +95,11 @@ class Schedule {
   readonly #appendsAll: boolean;
   readonly #warn: (text: string) => void;
   readonly #warnings: ScheduleWarnings;
-  readonly #timing: Pick<ScheduleOptions, 'everyMs' | 'next'>;
-  readonly #since: number | null;
-  #limitsRequest: Promise<void> | undefined;
-  #limits: RetentionLimits = {};
-  /** Without a retained tick, the next is the first after this time: `since` or the start, or the newest known tick. */
-  #fallback = Date.now();
+  readonly #givenNext: ScheduleOptions['next'];
+  readonly #since: number;
+  #limits: RetentionLimits | undefined;
+  /** Without a retained tick, the next is the first after this time: `since`, or the newest known tick. */
+  #fallback: number;
   #lastRead: TickState | null = null;
   #failures = 0;
   #hasWarned = false;
@@ -110,8 +109,9 @@ class Schedule {
     const { everyMs, next, since, missed = 'latest', signal, onWarning } = options;
     this.#ticks = new TickLog(parts.log, name, signal);
     this.#next = buildNextTick(everyMs, next);
-    this.#timing = { everyMs, next };
+    this.#givenNext = next;
     this.#since = parseSince(since);
+    this.#fallback = this.#since;
     if (missed !== 'latest' && missed !== 'all')
       throw new TypeError(`missed must be 'latest' or 'all'; got '${missed}'`);
     requireSignal(signal);
@@ -128,7 +128,7 @@ class Schedule {
   }
 
   async run(): Promise<void> {
-    this.#warnings.checkParameter(this.#timing.next);
+    this.#warnings.checkParameter(this.#givenNext);
     for (;;) {
       const state = await this.#read();
       if (state === undefined) continue;
@@ -136,7 +136,7 @@ class Schedule {
       const at = this.#next(after);
       if (at === null) return;
       this.#warnings.checkPlan(after, at);
-      if (at > Date.now()) await this.#wait(at, this.#timing.everyMs ?? at - after);
+      if (at > Date.now()) await this.#wait(at);
       else if (this.#appendsAll) await this.#append(at, state);
       else await this.#append(await findLatestTick(this.#next, at, Date.now(), this.scope), state);
     }
@@ -145,7 +145,7 @@ class Schedule {
   /** The next tick is the first after this time. */
   #findResumeTime({ time }: TickState): number {
     const newest = time === null ? this.#fallback : this.#ticks.newestTime;
-    return Math.max(newest, this.#since ?? newest);
+    return Math.max(newest, this.#since);
   }
 
   /** Resolves with undefined after a temporary failure. */
@@ -156,18 +156,15 @@ class Schedule {
     // A copy that keeps losing to another is not failing.
     if (state.time !== (this.#lastRead?.time ?? null)) this.#resetFailures();
     // A restored log may lack the ticks that this copy remembers.
-    if (this.#isNewLog(state) && this.#since !== null) this.#fallback = this.#since;
+    if (this.#isNewLog(state)) this.#fallback = this.#since;
     if (state.time !== null) {
       this.#noteTick(state.time);
       this.#warnings.checkNewestTick(state.time);
     }
-    if (state.time === null || this.#since !== null) {
-      // It is read even if no tick is due, because one may be when the response arrives.
-      const trimmedTime = await this.#ticks.findTrimmedTime(this.#lastRead).catch(backOff);
-      if (trimmedTime === undefined) return undefined;
-      if (this.#since === null) this.#skipTrimmedWithoutSince(trimmedTime);
-      else await this.#skipTrimmedWithSince(state, trimmedTime);
-    }
+    // It is read even if no tick is due, because one may be when the response arrives.
+    const trimmedTime = await this.#ticks.findTrimmedTime(this.#lastRead).catch(backOff);
+    if (trimmedTime === undefined) return undefined;
+    await this.#skipTrimmed(state, trimmedTime);
     this.#lastRead = state;
     return state;
   }
@@ -181,21 +178,16 @@ class Schedule {
     this.#fallback = Math.max(this.#fallback, time);
   }
 
-  /** Another copy may have appended the ticks up to this time, and retention may have removed them since. */
-  #skipTrimmedWithoutSince(trimmedTime: number): void {
-    const until = Math.min(trimmedTime, Date.now());
-    const first = this.#next(this.#fallback);
-    if (first === null || first > until) return;
-    this.#fallback = until;
-    this.#warnings.reportSkipped(first, until);
-  }
-
-  /** With `since`, each start or restore meets trimmed ticks, so this allows for clock skew, and warns selectively. */
-  async #skipTrimmedWithSince(state: TickState, trimmedTime: number): Promise<void> {
+  /**
+   * Another copy may have appended the ticks up to this time, and retention may have removed them since. Each start
+   * or restore meets trimmed ticks, so this allows for clock skew, and warns selectively.
+   */
+  async #skipTrimmed(state: TickState, trimmedTime: number): Promise<void> {
+    if (trimmedTime === Number.NEGATIVE_INFINITY) return;
     const now = Date.now();
     const first = this.#next(this.#findResumeTime(state));
     if (first === null || first > Math.min(trimmedTime + CLOCK_SKEW_MS_MAX, now)) return;
-    await this.#loadLimits();
+    this.#limits ??= await fetchLimits(this.#parts.log, this.scope.signal);
     // A retained tick that was appended on time leaves no doubt, and needs no allowance. A late
     // tick may really be a result that copies the tags, and has outlived newer ticks.
     const hasTick = state.time !== null;
@@ -211,22 +203,11 @@ class Schedule {
     if (!isOrdinaryStart) this.#warnings.reportSkipped(first, last);
   }
 
-  #loadLimits(): Promise<void> {
-    this.#limitsRequest ??= fetchLimits(this.#parts.log, this.scope.signal).then((limits) => {
-      this.#limits = limits;
-    });
-    return this.#limitsRequest;
-  }
-
-  async #wait(at: number, intervalMs: number): Promise<void> {
+  async #wait(at: number): Promise<void> {
     this.#resetFailures();
-    // The limits only serve a warning here, so no tick waits for them.
-    if (this.#since === null) void this.#loadLimits();
     const until = at - Date.now() > 2 * LAST_READ_MS ? at - LAST_READ_MS : at;
-    for (let checks = 0; checks < CHECKS_MAX && Date.now() < until; checks += 1) {
+    for (let checks = 0; checks < CHECKS_MAX && Date.now() < until; checks += 1)
       await this.scope.sleep(Math.min(until - Date.now(), CLOCK_CHECK_MS));
-      if (this.#since === null) this.#warnings.checkInterval(intervalMs, this.#limits);
-    }
   }
 
   async #append(at: number, state: TickState): Promise<void> {
@@ -239,10 +220,7 @@ class Schedule {
       this.#noteTick(at);
       this.#resetFailures();
     } catch (error) {
-      // The winner's tick may be trimmed before the next pass reads it. With `since`, that pass
-      // allows for it, and so loses no tick to a match that is only a result.
-      const isMatch = error instanceof ConflictError && error.reason === 'match';
-      if (isMatch && this.#since === null) this.#noteTick(at);
+      // A conflict does not prove that the log has the tick, because the match may be a result that copies its tag.
       await this.#backOff(error);
     }
   }

@@ -24,9 +24,12 @@ export function buildNextTick(everyMs: unknown, next: unknown): NextTick {
   return (after) => (Math.floor(after / everyMs) + 1) * everyMs;
 }
 
-/** @throws TypeError unless the option is absent or a valid Date */
-export function parseSince(since: Date | undefined): number | null {
-  if (since === undefined) return null;
+/** @throws TypeError unless the option is a valid Date */
+export function parseSince(since: Date): number {
+  if (since === undefined)
+    throw new TypeError(
+      "schedule() needs the option since, or it cannot notice a missed tick; pass the fixed time of this deploy, as in since: new Date('2027-01-01T12:00Z')",
+    );
   const time = readTime(since);
   if (Number.isNaN(time))
     throw new TypeError(`since must be a valid Date; got ${formatValue(since)}`);

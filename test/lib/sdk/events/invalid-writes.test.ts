@@ -15,7 +15,8 @@ const WRITES: Record<string, (events: Events, bad: typeof PLACED) => Promise<unk
   decide: (events, bad) => events.decide({ types: ['placed'] }, () => bad),
   'an entity': (events, bad) => createOrders(events).decide('o1', () => bad),
   'several entities': (events, bad) => createOrders(events).decideAcross(['o1', 'o2'], () => [bad]),
-  'a schedule': (events, bad) => events.schedule('ticks', { everyMs: 1000 }, () => bad),
+  'a schedule': (events, bad) =>
+    events.schedule('ticks', { everyMs: 1000, since: new Date(0) }, () => bad),
 };
 
 for (const [fault, note, message] of [

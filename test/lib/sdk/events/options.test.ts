@@ -13,7 +13,7 @@ it('EventLog accepts a module as its options', () => {
 });
 
 it('schedule accepts a module as its options', async () => {
-  const options = { ...MODULE, everyMs: 1000, signal };
+  const options = { ...MODULE, everyMs: 1000, since: new Date(0), signal };
   const events = new EventLog(log, DEFINITIONS);
   await assert.doesNotReject(events.schedule('s', options, () => ({ type: 'tick' })));
 });

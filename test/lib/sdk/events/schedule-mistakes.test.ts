@@ -1,7 +1,7 @@
-/** `events.schedule` with a short retention, a wrong `next`, a wrong clock, and results that copy its tags. */
+/** `events.schedule` without `since`, or with a wrong `next`, a wrong clock, and results that copy its tags. */
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
-import { clientOf } from '../../../../harness/sdk/client/support.ts';
+import { fakeNode } from '../../../../harness/sdk/client/support.ts';
 import {
   appendTick,
   buildTick,
@@ -9,17 +9,16 @@ import {
   HOURLY,
   listTicks,
   replaceMethods,
+  SINCE,
   setUpClock,
   startSchedule,
-  stopClock,
+  type TestOptions,
   TICKS,
   timeAt,
   waitForTick,
 } from '../../../../harness/sdk/events/schedule-support.ts';
-import { startMaster } from '../../../../harness/support/nodes/local.ts';
 import { range } from '../../../../harness/support/range.ts';
-import { waitFor } from '../../../../harness/support/wait.ts';
-import { EventLog, type ScheduleOptions } from '../../../../src/events.ts';
+import { EventLog } from '../../../../src/events.ts';
 
 const findNextHour = (after: Date | number) =>
   new Date((Math.floor(+after / HOUR_MS) + 1) * HOUR_MS);
@@ -27,44 +26,31 @@ const tickUntil = (time: string) => (after: Date) =>
   after < new Date(timeAt(time)) ? findNextHour(after) : null;
 const COPIED_TAGS = { tags: ['schedule:s', `at:${timeAt('01:00')}`] };
 
-function watch(t: TestContext, log: Parameters<typeof startSchedule>[1], options: ScheduleOptions) {
+function watch(t: TestContext, log: Parameters<typeof startSchedule>[1], options: TestOptions) {
   const warnings: string[] = [];
   const onWarning = (text: string) => warnings.push(text);
   return { warnings, ...startSchedule(t, log, { ...options, onWarning }) };
 }
 
-it('warns once without since if the interval exceeds RETAIN_MS', async (t) => {
-  stopClock(t, timeAt('00:00'));
-  const master = clientOf([await startMaster(t, [], { RETAIN_MS: HOUR_MS / 2 })], {
-    signal: t.signal,
-  });
-  const log = replaceMethods(master, {
-    nodes: ['secondary', 'master'],
-    health: async (node) =>
-      node === 'master' ? master.health() : ({ role: 'secondary' } as never),
-  });
-  const safe = [{ everyMs: HOUR_MS / 4 }, { ...HOURLY, since: new Date(timeAt('00:00')) }];
-  const copies = [...safe, HOURLY, { next: findNextHour }].map((options) => watch(t, log, options));
-  for (const { warnings } of copies.slice(safe.length))
-    assert.match(await waitFor('a warning', () => warnings[0]), /exceeds RETAIN_MS .* since/);
-  await Promise.all(copies.map((copy) => copy.settle()));
-  assert.deepEqual(
-    copies.map(({ warnings }) => warnings.length),
-    [0, 0, 1, 1],
-  );
+it('rejects with a TypeError without since, before any request', async (t) => {
+  const { client, seen } = await fakeNode(t, () => {});
+  const options = { everyMs: HOUR_MS, signal: AbortSignal.abort() };
+  // @ts-expect-error since is required
+  const running = new EventLog(client, TICKS).schedule('s', options, buildTick);
+  await assert.rejects(running, /^TypeError: schedule\(\) needs the option since/);
+  assert.deepEqual(seen, []);
 });
 
 for (const [fault, health] of Object.entries({
   'is missing': undefined,
   throws: () => assert.fail('not mocked'),
-  'never responds': () => new Promise(() => {}),
 })) {
-  it(`appends its tick without a warning if health ${fault}`, async (t) => {
-    const { log, setClock } = await setUpClock(t);
-    const { settle, warnings } = watch(t, replaceMethods(log, { health: health as never }), HOURLY);
-    await settle();
-    setClock(timeAt('01:00'));
-    assert.deepEqual([await waitForTick(log, timeAt('01:00')), warnings], [[timeAt('01:00')], []]);
+  it(`appends its tick to a trimmed log if health ${fault}`, async (t) => {
+    const { log, setClock } = await setUpClock(t, timeAt('01:30'));
+    await log.trim((await log.append(['trimmed', 'kept'])).seq + 1);
+    setClock(timeAt('02:00'));
+    watch(t, replaceMethods(log, { health: health as never }), { ...HOURLY, missed: 'all' });
+    assert.deepEqual(await waitForTick(log, timeAt('02:00')), [timeAt('02:00')]);
   });
 }
 
@@ -121,11 +107,11 @@ it("repeats no tick after late results that copy a tick's tags", async (t) => {
   const { log } = await setUpClock(t, timeAt('09:00'));
   const events = new EventLog(log, TICKS);
   await appendTick(log, timeAt('01:00'));
-  await events.schedule('s', { next: tickUntil('03:00'), missed: 'all' }, buildTick);
+  await events.schedule('s', { next: tickUntil('03:00'), since: SINCE, missed: 'all' }, buildTick);
   await log.append(range(1, 20).map(String), COPIED_TAGS);
   let builds = 0;
   // The tick of 02:00 is an exact duplicate, and that of 03:00 differs.
-  await events.schedule('s', { next: tickUntil('04:00'), missed: 'all' }, (at) => {
+  await events.schedule('s', { next: tickUntil('04:00'), since: SINCE, missed: 'all' }, (at) => {
     assert(++builds <= 3, 'each tick is attempted once');
     return builds === 1 ? buildTick(at) : { ...buildTick(at), own: ['changed'] };
   });
@@ -143,7 +129,7 @@ it('repeats no tick of 0.6.0, which has a random key, after a late result', asyn
 it('derives a stable key from any name, also of 246 bytes or outside ASCII', async (t) => {
   const { log } = await setUpClock(t, timeAt('09:00'));
   const { mock } = t.mock.method(log, 'append');
-  const options = { next: tickUntil('01:00'), since: new Date(timeAt('00:00')) };
+  const options = { next: tickUntil('01:00'), since: SINCE };
   for (const name of ['a', 'a'.repeat(246), `${'a'.repeat(245)}b`, 'é'.repeat(123)])
     await new EventLog(log, TICKS).schedule(name, options, buildTick);
   assert.equal((await log.read()).length, 4);

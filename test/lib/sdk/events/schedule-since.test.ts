@@ -12,12 +12,12 @@ import {
   runSchedule,
   startSchedule,
   stopClock,
+  type TestOptions,
   timeAt,
   waitForTick,
 } from '../../../../harness/sdk/events/schedule-support.ts';
 import { waitFor } from '../../../../harness/support/wait.ts';
 import { NoAnswerError } from '../../../../src/client.ts';
-import type { ScheduleOptions } from '../../../../src/events.ts';
 
 const since = new Date(timeAt('00:00'));
 
@@ -29,11 +29,7 @@ async function setUp(
   const log = clientOf((await startNodes(t, env)).nodes, { signal: t.signal });
   const warnings: string[] = [];
   const onWarning = (text: string) => warnings.push(text);
-  const startAt = (
-    time: string,
-    options: ScheduleOptions = {},
-    client = replaceMethods(log, {}),
-  ) => {
+  const startAt = (time: string, options: TestOptions = {}, client = replaceMethods(log, {})) => {
     setClock(timeAt(time));
     return startSchedule(t, client, { ...HOURLY, since, missed: 'all', onWarning, ...options });
   };
