@@ -153,9 +153,9 @@ export const WORK_BUGS: FeatureBugs = {
   },
   'src/lib/sdk/client/consume/worker.ts': {
     'work: the log id of the start is ignored': {
-      text: 'reports.noteLogId(logId);',
-      replacement: '',
-      guarantee: 'A worker warns after a restore',
+      text: 'this.#logId = logId;',
+      replacement: 'this.#logId = null;',
+      guarantee: 'A worker sends its settings again after a restore',
     },
   },
   'src/lib/sdk/client/callbacks.ts': {

@@ -1,4 +1,4 @@
-/** Every kind of worker warns after a restore, and not after a timely ack. */
+/** Every kind of worker sends its settings again after a restore, and does not warn after a timely ack. */
 import assert from 'node:assert/strict';
 import { backUp, newBackupPath, runRestore } from '../../../harness/backup/support.ts';
 import { gate } from '../../../harness/sdk/client/consume/support.ts';
@@ -8,10 +8,9 @@ import { kill } from '../../../harness/support/nodes/local.ts';
 import { processes } from '../../../harness/support/nodes/processes.ts';
 import { waitFor } from '../../../harness/support/wait.ts';
 import { type Fixture, JOB_TAG, JOBS } from './fixture.ts';
-import { countMatches, type Scenario } from './scenarios.ts';
+import type { Scenario } from './scenarios.ts';
 
 const COMMON = { settings: { tags: [JOB_TAG] }, messages: ['late-result'] } as const;
-const REPLACED = /the log was replaced, as by a restore.*restart this worker/;
 
 /** Holds extensions back until the first ack. It reports a short ack timeout, which the master does not have. */
 function startSlowExtensionProxy({ t, url: target }: Fixture) {
@@ -49,35 +48,56 @@ export const REPORT_SCENARIOS: readonly Scenario[] = [
       assert.doesNotMatch(await f.stop(worker), /processed twice/);
     },
   },
+  ...(['busy', 'idle'] as const).map(
+    (state): Scenario => ({
+      ...COMMON,
+      name: `applies its settings again after a restore, while it is ${state}`,
+      async run(f) {
+        const [backup, DATA_DIR] = [newBackupPath(f.t), newBackupPath(f.t)];
+        const newer = { maxPerMinute: 6000, holdRetention: true };
+        await f.client.createConsumer(JOBS, COMMON.settings);
+        // The restored consumer delivers nothing, so that an idle worker stays idle.
+        await f.client.pauseConsumer(JOBS);
+        await backUp(f.t, [f], backup);
+        await runRestore(f.t, backup, DATA_DIR);
+        if (state === 'busy') await f.client.resumeConsumer(JOBS);
+        const proxy = await startProxy(f.t, f);
+        f.start(newer, proxy.url);
+        await waitFor('a pull', () => proxy.requests.some(({ url }) => url?.endsWith('/pull')));
+        if (state === 'busy') await waitFor('the delivery', () => f.started.length === 1);
+
+        await kill(f.master);
+        await processes.startMaster(f.t, [], { PORT: new URL(f.url).port, DATA_DIR });
+        f.allowResults();
+        await f.waitForStatus({ ...newer, paused: true });
+      },
+    }),
+  ),
   {
-    ...COMMON,
-    name: 'warns once after a restore, busy or idle, and a restart applies its settings again',
+    settings: { tags: [JOB_TAG] },
+    messages: [],
+    name: 'keeps a newer filter after a restore, and ends with 409 after the restore of an earlier one',
     async run(f) {
-      const [backup, DATA_DIR] = [newBackupPath(f.t), newBackupPath(f.t)];
-      const newer = { maxPerMinute: 6000, holdRetention: true };
-      await f.client.createConsumer(JOBS, COMMON.settings);
-      // The restored consumer delivers nothing, so that the idle worker stays idle.
-      await f.client.pauseConsumer(JOBS);
-      await backUp(f.t, [f], backup);
-      await runRestore(f.t, backup, DATA_DIR);
-      await f.client.resumeConsumer(JOBS);
-      const busy = f.start(newer);
-      await waitFor('the delivery', () => f.started.length === 1);
-      const proxy = await startProxy(f.t, f);
-      const idle = f.start(newer, proxy.url);
-      await waitFor('a pull', () => proxy.requests.some(({ url }) => url?.endsWith('/pull')));
-      assert.doesNotMatch(busy.errors + idle.errors, REPLACED);
+      const prepareRestore = async () => {
+        const [backup, DATA_DIR] = [newBackupPath(f.t), newBackupPath(f.t)];
+        await backUp(f.t, [f], backup);
+        await runRestore(f.t, backup, DATA_DIR);
+        return () => processes.startMaster(f.t, [], { PORT: new URL(f.url).port, DATA_DIR });
+      };
+      await f.client.append('other');
+      const worker = f.start({ holdRetention: true });
+      await waitFor('the consumer', async () => (await f.client.consumers()).length > 0);
+      const startEarlier = await prepareRestore();
+      await f.client.createConsumer(JOBS, { tags: [JOB_TAG], holdRetention: false });
+      await f.client.setConsumerFilter(JOBS, [[JOB_TAG], ['new']]);
+      const startNewer = await prepareRestore();
 
       await kill(f.master);
-      await processes.startMaster(f.t, [], { PORT: new URL(f.url).port, DATA_DIR });
-      f.allowResults();
-      for (const worker of [busy, idle]) {
-        await waitFor('the warning', () => REPLACED.test(worker.errors));
-        assert.equal(countMatches(await f.stop(worker), REPLACED), 1);
-      }
-      await f.waitForStatus({ maxPerMinute: 0, holdRetention: false });
-      f.start(newer);
-      await f.waitForStatus(newer);
+      const newer = await startNewer();
+      await f.waitForStatus({ holdRetention: true, filterChanges: 1 });
+      await kill(newer);
+      await startEarlier();
+      await waitFor('the error', () => /409|consumer-differs/.test(worker.errors));
     },
   },
 ];
