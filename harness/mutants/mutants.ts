@@ -16,6 +16,7 @@ import { COLD_LOG_BUGS } from './cold-log-bugs.ts';
 import { COMPLETENESS_BUGS } from './completeness-bugs.ts';
 import { CONSUMER_BUGS, CONSUMER_FAILOVER_BUGS } from './consumer-bugs.ts';
 import { DECISION_BUGS } from './decision-bugs.ts';
+import { DEFAULT_BUGS } from './default-bugs.ts';
 import { DELAY_BUGS } from './delay-bugs.ts';
 import { ELECTION_BUGS } from './election-bugs.ts';
 import { ENTITY_BUGS } from './entity-bugs.ts';
@@ -70,6 +71,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...mutantsForFeature(WRITE_CONCERN_BUGS),
   ...mutantsForFeature(READ_CONCERN_BUGS),
   ...mutantsForFeature(DECISION_BUGS),
+  ...mutantsForFeature(DEFAULT_BUGS),
   ...mutantsForFeature(ENTITY_BUGS),
   ...mutantsForFeature(JOB_LIFE_BUGS),
   ...mutantsForFeature(READ_MODEL_BUGS),

@@ -32,3 +32,20 @@ export function mapInOrder<Item, Result>(
   }
   return results;
 }
+
+/** Runs a generator to its end, and resumes it with the result of `step` for each value that it yields. */
+export function runSteps<Request, Response, Result>(
+  steps: Generator<Request, Result, Response>,
+  step: (request: Request) => Awaitable<Response>,
+): Awaitable<Result> {
+  const resume = (first: IteratorResult<Request, Result>): Awaitable<Result> => {
+    let next = first;
+    while (!next.done) {
+      const response = step(next.value);
+      if (isPromise(response)) return chain(response, (value) => resume(steps.next(value)));
+      next = steps.next(response);
+    }
+    return next.value;
+  };
+  return resume(steps.next());
+}

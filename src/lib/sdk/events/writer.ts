@@ -1,4 +1,4 @@
-/** Appends encoded events: in call order, in a producer span, and without the trace defeating an idempotency key. */
+/** Appends encoded events: in call order, in a producer span, and without a trace or a default defeating an idempotency key. */
 
 import { CancelScope } from '../client/cancel-scope.ts';
 import type { ReplicatedLogClient } from '../client/client.ts';
@@ -6,12 +6,13 @@ import type { ProblemError } from '../client/errors.ts';
 import type { AppendOptions } from '../client/options.ts';
 import type { Receipt } from '../client/responses.ts';
 import { type Awaitable, isPromise } from './awaitable.ts';
-import { type Encoded, toDecision } from './codec.ts';
+import { type Encoded, type EncodedEvent, parseJson, toDecision } from './codec.ts';
 import { addTags } from './options.ts';
+import { isSameExceptDefaults } from './stored-defaults.ts';
 import { readTraceFields, setTraceFields } from './trace-fields.ts';
 import type { Span, Tracing } from './tracing.ts';
 
-type Client = Pick<ReplicatedLogClient, 'append' | 'get'>;
+type Client = Pick<ReplicatedLogClient, 'append' | 'get' | 'readAll'>;
 
 export class Writer {
   readonly #log: Client;
@@ -40,8 +41,8 @@ export class Writer {
   /**
    * Runs an append or a decision, which must pass its events through `addTrace`.
    *
-   * The master compares the bytes under a reused key, and those include the trace fields. So after
-   * that rejection the write runs once more with the fields of the stored message, and the master
+   * The master compares the bytes under a reused key, and those include the trace fields and the defaults. So
+   * after that rejection the write runs once more with those of the stored messages, and the master
    * decides whether it is a duplicate. An untraced writer needs this too, after a traced one.
    */
   async write<Result extends Receipt | null>(
@@ -49,7 +50,9 @@ export class Writer {
     send: (addTrace: (encoded: Encoded) => Encoded) => Promise<Result>,
   ): Promise<Result> {
     let span: Span | undefined;
+    let sent: Encoded = [];
     const startSpan = (encoded: Encoded) => {
+      sent = encoded;
       // A decision starts over after a conflict.
       span?.end();
       span = this.#tracing?.startProducer('send', encoded);
@@ -59,8 +62,14 @@ export class Writer {
       if (error?.problem !== 'idempotency-key-reused') throw error;
       const original = await this.#log.get(Number(error.fields.seq), { w: 1, signal });
       const fields = readTraceFields(original.message);
-      if (span === undefined && fields.traceparent === undefined) throw error;
-      return send((encoded) => setTraceFields(encoded, fields));
+      const count = [sent].flat().findLastIndex(({ defaults }) => defaults?.length) + 1;
+      if (count === 0 && span === undefined && fields.traceparent === undefined) throw error;
+      const stored = [original.message];
+      if (count > 1) {
+        const rest = this.#log.readAll({ from: original.seq + 1, limit: count - 1, signal });
+        for await (const { message } of rest) stored.push(message);
+      }
+      return send((encoded) => takeStoredDefaults(setTraceFields(encoded, fields), stored));
     };
     try {
       const receipt = await send(startSpan).catch(sendAsOriginal);
@@ -84,4 +93,17 @@ export class Writer {
     const { message, messages, tags } = toDecision(encoded);
     return this.#log.append(messages ?? message, { ...options, tags });
   }
+}
+
+/** Gives each event the text of its stored message, if the two differ only in defaults. */
+function takeStoredDefaults(encoded: Encoded, stored: readonly string[]): Encoded {
+  const take = (event: EncodedEvent, at: number) => {
+    const { message, defaults = [] } = event;
+    const original = stored[at];
+    const isSame =
+      original !== undefined &&
+      isSameExceptDefaults(parseJson(message), parseJson(original), defaults);
+    return isSame ? { ...event, message: original } : event;
+  };
+  return Array.isArray(encoded) ? encoded.map(take) : take(encoded, 0);
 }

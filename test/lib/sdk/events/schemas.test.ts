@@ -40,13 +40,14 @@ const LIBRARIES = {
 };
 
 for (const [library, sold] of Object.entries(LIBRARIES)) {
-  it(`${library}: stores the input, reads the output, and reports paths without values`, async (t) => {
+  it(`${library}: stores the input with its defaults, reads the output, and reports paths without values`, async (t) => {
     const { log } = await setUp(t);
     const events = new EventLog(log, { sold });
     const input = { type: 'sold' as const, name: 'Ann', lines: [{ cents: 1 }] };
     await events.append(input);
     const { message, tags } = await log.get(1);
-    assert.deepEqual([message, tags], [JSON.stringify(input), ['sold', 'name:ann']]);
+    const stored = JSON.stringify({ ...input, currency: 'EUR' });
+    assert.deepEqual([message, tags], [stored, ['sold', 'name:ann']]);
     await log.append(JSON.stringify({ ...input, traceparent: 'a', tracestate: 'b' }));
 
     const invalid = { ...input, lines: [{ cents: 'secret' as never }] };

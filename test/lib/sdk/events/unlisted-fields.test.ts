@@ -95,7 +95,6 @@ const VALID: [string, Schema, object][] = [
   ['a loose Valibot object', v.looseObject({}), { user: ROW }],
   ['an ArkType object', type({ user: ARK_USER }), { user: ROW }],
   ['an ArkType object with a transform', type({ id: 'string.upper' }), ROW],
-  ['a default', USER.extend({ n: z.number().default(1) }), { id: 'u1' }],
   ['an undefined field', USER, { id: 'u1', hash: undefined }],
   ['the trace fields', USER, { id: 'u1', traceparent: 'a', tracestate: 'b' }],
   ['a field that toJSON omits', z.object({ user: USER }), { user: { ...ROW, toJSON: () => ({ id: 'u1' }) } }],
@@ -154,9 +153,9 @@ describe('stores an event unchanged', () => {
   }
 });
 
-it('runs a schema once if its output has all fields', async (t) => {
+it('runs a schema once if its output equals its input', async (t) => {
   const refine = t.mock.fn(() => true);
-  const schema = z.object({ all: z.array(z.object({ id: z.string().toUpperCase() })) });
+  const schema = z.object({ all: z.array(z.object({ id: z.string() })) });
   await createEvents(schema.refine(refine)).encode({ type: 'a', all: [{ id: 'u1' }] } as never);
   assert.equal(refine.mock.callCount(), 1);
 });
