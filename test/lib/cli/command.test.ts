@@ -46,6 +46,33 @@ describe('argument parsing', () => {
     }
   });
 
+  for (const [zone, text, expected] of [
+    ['Europe/Berlin', '2026-03-29 02:30', /does not exist .* add an offset/],
+    ['Europe/Berlin', '2026-03-29 2:30 AM', /does not exist/],
+    ['Europe/Berlin', '2026-10-25 02:30', /twice .*T00:30:00.000Z .* first, .*T01:30:00.000Z/],
+    ['Europe/Berlin', '2026-10-25 2:30 AM', /occurs twice/],
+    ['Australia/Lord_Howe', '2026-04-05 01:45', /occurs twice/],
+    ['Europe/Berlin', '2026-10-25 03:00', '2026-10-25T02:00Z'],
+    ['Europe/Berlin', '2026-10-25 2:30 PM', '2026-10-25T13:30Z'],
+    ['Europe/Berlin', '2026-10-25 02:30+01:00', '2026-10-25T01:30Z'],
+    ['Europe/Berlin', '2026-10-25 2:30 AM +0100', '2026-10-25T01:30Z'],
+    ['Europe/Berlin', '2026-03-29 02:30 EST', '2026-03-29T07:30Z'],
+    ['America/Santiago', '2026-09-06', '2026-09-06T04:00Z'],
+  ] as const) {
+    const isExact = typeof expected === 'string';
+    it(`${isExact ? 'accepts' : 'exits with 64 for'} the time ${text} in ${zone}`, (t) => {
+      const { TZ } = process.env;
+      t.after(() => {
+        if (TZ === undefined) delete process.env.TZ;
+        else process.env.TZ = TZ;
+      });
+      process.env.TZ = zone;
+      const parse = () => parseCall(sing, ['--key', text]).time('key');
+      if (isExact) assert.deepEqual(parse(), new Date(expected));
+      else assert.throws(parse, { message: expected, exitCode: 64 });
+    });
+  }
+
   for (const text of ['--tune', '--times', '--loud=yes']) {
     it(`rejects ${text} with a UsageError`, () =>
       assert.throws(() => parseCall(sing, [text]), UsageError));

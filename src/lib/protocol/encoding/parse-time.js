@@ -54,6 +54,23 @@ export function parseTime(text, zone, now = Date.now()) {
 }
 
 /**
+ * The instants that have a local time of day: none if the clocks skip it, and two if they go back over it.
+ * @param {number} time the text parsed as local time
+ * @param {number} timeInUtc the text parsed as UTC, which skips no hour, and so has the time of day as typed
+ * @returns {Date[]}
+ */
+export function listOccurrences(time, timeInUtc) {
+  const first = new Date(time);
+  const typed = new Date(timeInUtc);
+  if (typed.getUTCHours() !== first.getHours() || typed.getUTCMinutes() !== first.getMinutes())
+    return [];
+  const laterOffset = new Date(time + DAY_MS).getTimezoneOffset();
+  const shiftMs = (laterOffset - first.getTimezoneOffset()) * UNITS_MS.m;
+  const second = new Date(time + shiftMs);
+  return shiftMs > 0 && second.getTimezoneOffset() === laterOffset ? [first, second] : [first];
+}
+
+/**
  * Converts an age such as `10m` or `2 days ago` to ms, without rounding; null for any other text.
  * @param {string} text
  */

@@ -3,7 +3,7 @@
  * formats of a node and those that the web UI displays. The default zone is the browser's.
  */
 
-import { parseTime, UNITS_MS } from '../../protocol/encoding/parse-time.js';
+import { listOccurrences, parseTime } from '../../protocol/encoding/parse-time.js';
 import { callApi } from './api.js';
 
 /** The timeout for reading a node's clock, in ms. */
@@ -42,11 +42,12 @@ export function parseTypedTime(text, now) {
   // A date alone means the start of that day, even if the clocks change at midnight.
   if (parsed.isUnambiguous || !standard.includes(':')) return zone === '' ? at : null;
 
-  // UTC skips no hour, so it has the time of day as typed.
-  const typed = new Date(parseTime(standard, 'Z', now)?.time ?? Number.NaN);
-  if (typed.getUTCHours() !== at.getHours() || typed.getUTCMinutes() !== at.getMinutes())
+  const occurrences = listOccurrences(
+    parsed.time,
+    parseTime(standard, 'Z', now)?.time ?? Number.NaN,
+  );
+  if (occurrences.length === 0)
     throw new Error('This time does not exist on that day, because the clocks go forward.');
-  const occurrences = listOccurrences(at);
   const matches = occurrences.filter(
     (one) => zone === '' || formatZone(one) === zone.toUpperCase(),
   );
@@ -70,14 +71,6 @@ function rewriteDisplayedDate(text, now) {
   const month = match[5] ?? String(MONTH_NAMES.indexOf(match[2].toLowerCase()) + 1);
   const date = `${year}-${month.padStart(2, '0')}-${(match[1] ?? match[4]).padStart(2, '0')}`;
   return text.replace(match[0], date);
-}
-
-/** The instants with this local time: two if the clocks go back over it. @param {Date} first */
-function listOccurrences(first) {
-  const laterOffset = new Date(first.getTime() + UNITS_MS.d).getTimezoneOffset();
-  const shiftMs = (laterOffset - first.getTimezoneOffset()) * UNITS_MS.m;
-  const second = new Date(first.getTime() + shiftMs);
-  return shiftMs > 0 && second.getTimezoneOffset() === laterOffset ? [first, second] : [first];
 }
 
 /** The name of the browser's zone at an instant, such as `CEST`. @param {Date} at */
