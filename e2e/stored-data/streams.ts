@@ -106,7 +106,8 @@ export async function assertSameStreams(
   stored: StoredStreams,
   variables: NodeJS.ProcessEnv,
 ): Promise<void> {
-  const gateway = await startGateway(t, nodes, [], variables);
+  // The default lifetime differs between the builds.
+  const gateway = await startGateway(t, nodes, ['--renew-lifetimes'], variables);
   // The gateway still knows the producer, and so drops these repeats.
   for (const folder of FOLDERS) await write(gateway, 'POST', `${folder}/chat`, '3', PRODUCER);
   for (const [target, before] of Object.entries(stored))

@@ -20,6 +20,11 @@ export const STREAMS_BUGS: FeatureBugs = {
       text: ' || isRenewalDueAtStart(replayed, options)',
       guarantee: RENEWS,
     },
+    'streams: a gateway without --lifetime accepts streams that have one': {
+      text: 'ms !== options.lifetimeMs',
+      replacement: 'ms < options.lifetimeMs',
+      guarantee: 'A gateway with another lifetime than the stored streams does not start',
+    },
   },
   'src/lib/streams/expiry.ts': {
     'streams: shorter lifetimes cause no warning': {
@@ -28,10 +33,11 @@ export const STREAMS_BUGS: FeatureBugs = {
       guarantee: 'A gateway warns if streams expire sooner than its `--lifetime` says',
     },
   },
-  'src/lib/streams/lifetime-counts.ts': {
-    'streams: no lifetime counts as shorter than 0': {
-      text: 'otherMs === 0 || ',
-      guarantee: 'A gateway without `--lifetime` lets no stream expire unasked',
+  'src/lib/streams/gateway.ts': {
+    'streams: a running gateway creates streams with a second lifetime': {
+      text: 'stored.length === 0 || stored.includes(lifetimeMs)',
+      replacement: 'true',
+      guarantee: 'A gateway creates no stream with another lifetime than the stored ones',
     },
   },
 };

@@ -10,9 +10,9 @@ const WARNINGS = {
   'streams-nearly-full':
     "the streams take 90% or more of their limit, at which writes get 507; delete streams, or raise --max-bytes and the nodes' MAX_LOG_BYTES",
   'streams-shorter-lifetime':
-    'some streams expire sooner than --lifetime says, because another gateway has a shorter one; give all gateways the same --lifetime, and restart them',
+    'some streams expire sooner than --lifetime says, because another gateway has a shorter one; restart all gateways with the same --lifetime, the last one with --renew-lifetimes',
   'streams-lifetimes-shortened':
-    '--renew-lifetimes has shortened the lifetime of streams; to undo that, start again with the longer --lifetime. Otherwise restart this gateway without the flag',
+    '--renew-lifetimes has shortened the lifetime of streams; to undo that, start again with the longer --lifetime and that flag. Otherwise restart this gateway without the flag',
   'streams-retention-set':
     'the nodes have RETAIN_* set, which deletes what a starting gateway needs; remove it',
   'streams-snapshot-trimmed':

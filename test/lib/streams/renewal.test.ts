@@ -43,20 +43,15 @@ describe('a starting gateway', () => {
   const logId = 'restored-1';
   // biome-ignore format: one row for each case
   const cases: [what: string, start: Start, renewedTo: number | null][] = [
-    ['streams with a lifetime, if it has none', { stored: [7], age: 0, lifetime: 0 }, 0],
-    ['streams with a shorter lifetime', { stored: [7], age: 0, lifetime: 30 }, 30],
     ['overdue streams', { stored: [7], age: 8, lifetime: 7 }, 7],
-    ['overdue streams with a longer lifetime', { stored: [7], age: 8, lifetime: 1 }, 7],
-    ['overdue streams beside longer ones', { stored: [7, 30], age: 8, lifetime: 7 }, 30],
-    ['overdue streams beside permanent ones', { stored: [0, 7], age: 8, lifetime: 7 }, 0],
+    ['overdue and permanent streams with --renew-lifetimes', { stored: [0, 7], age: 8, lifetime: 0, renewsLifetimes: true }, 0],
     ['a backup that is about to expire', { stored: [7], age: 7.6, lifetime: 7, logId }, 7],
     ['longer streams with --renew-lifetimes', { stored: [0, 30], age: 0, lifetime: 7, renewsLifetimes: true }, 7],
     ['an empty log', { stored: [], age: 0, lifetime: 0 }, null],
     ['streams with its own lifetime', { stored: [7], age: 6, lifetime: 7 }, null],
-    ['streams with a longer lifetime', { stored: [0, 30], age: 8, lifetime: 7 }, null],
     ['streams that expired a minute ago', { stored: [7], age: 7.7 + 1 / 1440, lifetime: 7 }, null],
     ['a restored log that is in use', { stored: [7], age: 0.5, lifetime: 7, logId }, null],
-    ['an old backup of permanent streams', { stored: [0], age: 8, lifetime: 7, logId }, null],
+    ['an old backup of permanent streams', { stored: [0], age: 8, lifetime: 0, logId }, null],
     ['streams with their own expiry', { stored: [{ ttl: 1 }, { expiresAt: 1 }], age: 8, lifetime: 0, logId }, null],
   ];
   for (const [what, start, days] of cases) {
@@ -67,6 +62,20 @@ describe('a starting gateway', () => {
       assert.equal(renewal.isDue, false);
     });
   }
+
+  it('rejects streams with another lifetime than its own', () => {
+    for (const [lifetime, ...stored] of [
+      [0, 7],
+      [30, 7],
+      [1, 7],
+      [7, 0],
+      [0, 0, 7],
+      [7, 0, 7],
+    ] as const) {
+      const expected = { stored: stored.map((days) => days * DAY_MS) };
+      assert.throws(() => load({ stored, age: 0, lifetime }), expected);
+    }
+  });
 });
 
 describe('a renewal', () => {
@@ -90,15 +99,8 @@ describe('a renewal', () => {
     assert.deepEqual([write.mock.callCount(), renewal.isDue], [1, true]);
   });
 
-  it('is due at a running gateway without a lifetime once a stream has one', () => {
-    const { renewal, replayed } = load({ stored: [0], age: 0, lifetime: 0 });
-    assert.equal(renewal.isDue, false);
-    apply(replayed.machine, create('/a', { lifetimeMs: DAY_MS }));
-    assert.equal(renewal.isDue, true);
-  });
-
-  it('is not written by a running gateway with a lifetime, which would keep all streams', () => {
-    const { renewal, replayed } = load({ stored: [], age: 0, lifetime: 30 });
+  it('is not written by a running gateway', () => {
+    const { renewal, replayed } = load({ stored: [], age: 0, lifetime: 0 });
     apply(replayed.machine, create('/a', { lifetimeMs: DAY_MS }));
     assert.equal(renewal.isDue, false);
   });
