@@ -332,8 +332,8 @@ describe('the command', () => {
     const node = await serveSecondary(t);
     const epochs = [{ epoch: 1, writer: '', firstSeq: 1 }];
     node.feed(1, 1, ['a'], { epochs, committed: 3 });
-    const read = runCommand(t, [node], ['read', '-n', '2']);
-    const tail = runCommand(t, [node], ['tail', '-n', '1']);
+    const read = runCommand(t, [node], ['read', '-n', '2', '--read-concern', 'local']);
+    const tail = runCommand(t, [node], ['tail', '-n', '1', '--read-concern', 'local']);
     for (const query of ['last=1', 'last=2']) {
       await waitFor(query, () => node.requestedPaths.some((url) => url.includes(query)));
     }

@@ -30,7 +30,7 @@ describe('npm install from a git URL', { skip }, () => {
     const receipt = await shell(`npx replicated-log append Hello --w 2 --nodes ${port}`);
     assert.match(receipt, /seq 1 on master, s/); // Not anchored: npx prints a spinner first.
     await waitFor('the secondary to serve the message', async () => {
-      const read = await shell(`npx replicated-log read --nodes ${port + 1}`);
+      const read = await shell(`npx replicated-log read --nodes ${port + 1} --read-concern local`);
       return read.includes('Hello');
     });
     const names = `node -p 'Object.keys(require("replicated-log")).join()'`;

@@ -28,11 +28,14 @@ describe('python3 -m replicated_log', { skip, concurrency: 2 }, () => {
     assert.equal(await run(t, url, 'read').succeeded(), '--\n-h\n--help\n-5\n--\nGrüße\n');
   });
 
-  for (const command of ['read', 'follow']) {
-    it(`sends ${command} with the read concern local`, async (t) => {
+  for (const [command, concern] of [
+    ['read', 'linearizable'],
+    ['follow', 'majority'],
+  ] as const) {
+    it(`sends ${command} with the read concern ${concern}`, async (t) => {
       const node = await fakeNode(t, rejectWith(403, 'forbidden'));
       await run(t, node.url, command).ended;
-      assert.equal(node.seen[0]?.url, '/messages?readConcern=local');
+      assert.equal(node.seen.at(-1)?.url, `/messages?readConcern=${concern}`);
     });
   }
 

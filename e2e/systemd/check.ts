@@ -29,7 +29,7 @@ async function setUp(machine: Container, settings = ''): Promise<void> {
 }
 
 async function assertLog(machine: Container, ...messages: string[]): Promise<void> {
-  const output = await machine.call('read --nodes 8080');
+  const output = await machine.call('read --nodes 8080 --read-concern local');
   assert.deepEqual(output.split('\n').slice(0, -1), messages);
 }
 

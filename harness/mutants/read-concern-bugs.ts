@@ -1,4 +1,4 @@
-/** Bugs in the default read concerns of the JavaScript client. */
+/** Bugs in the default read concerns of the JavaScript client and the CLI. */
 import type { FeatureBugs } from './mutant.ts';
 
 export const READ_CONCERN_BUGS: FeatureBugs = {
@@ -31,6 +31,13 @@ export const READ_CONCERN_BUGS: FeatureBugs = {
       text: "options.readConcern ?? 'majority'",
       replacement: "options.readConcern ?? 'local'",
       guarantee: 'A tail yields only committed entries by default',
+    },
+  },
+  'src/lib/cli/commands/read.ts': {
+    'read concern: the command exports the log of a node that lags': {
+      text: "?? 'linearizable'",
+      replacement: "?? 'local'",
+      guarantee: 'The command `read` prints every acknowledged message by default',
     },
   },
   'src/lib/sdk/client/read/tail-monitor.ts': {

@@ -22,9 +22,9 @@ def main(command: str = "", *messages: str) -> None:
         for message in arguments.messages:
             print(json.dumps(log.append(message)))
     elif arguments.command == "read":
-        print("\n".join(log.read("readConcern=local")))
+        print("\n".join(log.read()))
     else:
-        for entry in log.follow(query="readConcern=local"):
+        for entry in log.follow():
             print(json.dumps(entry), flush=True)
 
 

@@ -136,7 +136,7 @@ describe('after a pause of the first node', { concurrency: true }, () => {
   it('the tail command returns to it', async (t) => {
     const { nodes, lagging, resume } = await startNodes(t);
     // The periodic check for a stale node would move the tail too, but only after polling that node.
-    const run = runCommand(t, nodes, ['tail', '--from', '1']);
+    const run = runCommand(t, nodes, ['tail', '--from', '1', '--read-concern', 'local']);
     await waitFor('the first message', () => run.output.includes('a'));
     resume();
     await waitFor('the second message', () => run.output.includes('b'));

@@ -169,7 +169,7 @@ export class Members {
     const last = (current.at(-1) as Acknowledged).seq;
     for (const pod of PODS) {
       const entries = await this.#namespace.waitFor<Entry[]>(`${pod} to catch up`, async () => {
-        const read = await this.command(pod, 'read --nodes 8080');
+        const read = await this.command(pod, 'read --nodes 8080 --read-concern local');
         return read.length >= last && read;
       });
       const lost = acknowledged.filter(({ seq, message }) => entries[seq - 1]?.message !== message);

@@ -13,7 +13,7 @@ export const checkFixedMaster: Scenario = async ({ namespace, image, step }) => 
   const waitForMessages = (pod: string, port: number, expected: string) =>
     namespace.waitFor(`${pod} to show ${expected}`, async () => {
       const { output } = await namespace.try(
-        `kubectl exec ${pod} -- replicated-log read --nodes ${port}`,
+        `kubectl exec ${pod} -- replicated-log read --nodes ${port} --read-concern local`,
       );
       return output.trim().replaceAll('\n', ' ') === expected;
     });
