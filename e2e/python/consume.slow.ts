@@ -290,11 +290,11 @@ once("broken", broken)`,
       `
 acknowledged = [
     {"messages": [], "tags": []}, {"messages": (), "tags": ["job"]},
-    {"message": "conditional", "tags": [], "unless": {"tags": ["none"]}, "w": 1},
+    {"message": "conditional", "tags": [], "unless": {"tags": ["none"], "allowTrimmed": True}, "w": 1},
 ]
 for index, value in enumerate(acknowledged): once(f"c{index}", lambda entry: value)
 once("invalid", lambda entry: {"message": 7, "tags": []})
-once("conflict", lambda entry: {"message": "m", "tags": [], "unless": {"tags": ["job"]}})`,
+once("conflict", lambda entry: {"message": "m", "tags": [], "unless": {"tags": ["job"], "after": 0}})`,
     );
     await run.succeeded();
     assert.deepEqual((await client.read()).messages, ['a', 'conditional']);

@@ -46,7 +46,7 @@ log, rivals = Log(*nodes), ["x", "y"]
 def decider(entries):
     tag = rivals.pop(0)
     log.append(tag, tags=[tag])
-    return {"message": f"saw {len(entries)}"}
+    return {"message": f"saw {len(entries)}", "tags": ["x"]}
 log.decide(["x"], decider)`;
     await python(t, [master], program).succeeded();
     assert.deepEqual(await messages(master), ['x', 'y', 'saw 1']);
@@ -61,7 +61,7 @@ log.decide(["x"], decider)`;
 log = Log(nodes[0])
 def decider(entries):
     log.nodes = nodes[1:]
-    return {"message": "saw " + entries[0]["message"]}
+    return {"message": "saw " + entries[0]["message"], "tags": ["x"]}
 log.decide(["x"], decider)`;
     await python(t, [old, restored], program).succeeded();
     assert.deepEqual(await messages(restored), ['restored', 'saw restored']);

@@ -60,7 +60,7 @@ describe('an override of append in Python', { skip, concurrency: 2 }, () => {
   });
 
   it('gets the message of a decision', async (t) => {
-    const program = `Encoding(*nodes).decide(["seat"], lambda _: ${RESULT})`;
+    const program = `Encoding(*nodes).decide(["seat"], lambda _: {"message": "secret", "tags": ["seat"]})`;
     assert.deepEqual((await run(t, program)).messages, ['job', 'SECRET']);
   });
 });

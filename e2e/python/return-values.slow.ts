@@ -118,7 +118,7 @@ for (const [subject, keyword, concurrency] of HANDLERS) {
     it('is appended if it has only the keys of a result, and otherwise ignored', async (t) => {
       const expressions = [
         ...IGNORED,
-        '{"message": "a", "tags": [], "unless": {"tags": ["none"]}, "w": 1}',
+        '{"message": "a", "tags": [], "unless": {"tags": ["none"], "after": 0}, "w": 1}',
       ];
       assert.deepEqual(await run(t, expressions, keyword, concurrency), {
         appended: ['a'],

@@ -28,6 +28,11 @@ export const DECISION_BUGS: FeatureBugs = {
       replacement: 'unless, waitMs,',
       guarantee: 'A decision waits for its `w`',
     },
+    'decide: a result may miss its filter': {
+      text: '!(IS_MATCHED in decision)',
+      replacement: 'false',
+      guarantee: 'A decision sees its own result',
+    },
     'decide: a trim is ignored': {
       text: 'end.start > 1 &&',
       replacement: 'false &&',
@@ -35,10 +40,49 @@ export const DECISION_BUGS: FeatureBugs = {
     },
   },
   'src/lib/sdk/events/event-log.ts': {
+    'decide: an event may miss its filter': {
+      text: 'if (filter !== null) requireMatch(filter, decision);',
+      guarantee: 'A typed decision sees its own result',
+    },
     'decide: EventLog drops readConcern': {
       text: 'decide(plain as DecideOptions,',
       replacement: 'decide({ ...plain, readConcern: undefined } as DecideOptions,',
       guarantee: 'A decision reads at its `readConcern`',
+    },
+  },
+  'python/replicated_log/_client.py': {
+    'decide: a Python result may miss its filter': {
+      text: '_require_match(tags, decided.get("tags"))',
+      replacement: 'pass',
+      guarantee: 'A Python decision sees its own result',
+    },
+  },
+  'src/lib/sdk/client/tags.ts': {
+    'unless: after is optional': {
+      text: '(after !== undefined) === (allowTrimmed === true)',
+      replacement: 'false',
+      guarantee: 'A condition states whether it covers trimmed messages',
+    },
+  },
+  'src/lib/sdk/client/client.ts': {
+    'unless: a trim is a conflict': {
+      text: 'options?.unless?.after !== 0',
+      replacement: 'true',
+      guarantee: 'A trim is not taken for a match',
+    },
+  },
+  'src/lib/sdk/client/read/whole-history.ts': {
+    'state: a read begins after a trim': {
+      text: '{ ...options, from: 1 }',
+      replacement: 'options',
+      guarantee: 'State is not built from a trimmed log by default',
+    },
+  },
+  'src/lib/sdk/client/read/tail.ts': {
+    'tailBatches: a pause ends a batch': {
+      text: 'await tail.isBetweenAppends(winner)',
+      replacement: 'true',
+      guarantee: 'A batch of a tail never ends inside an atomic append',
     },
   },
   'src/lib/sdk/client/read/match-history.ts': {

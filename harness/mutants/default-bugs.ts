@@ -18,7 +18,7 @@ export const DEFAULT_BUGS: FeatureBugs = {
   },
   'src/lib/sdk/events/writer.ts': {
     'events: a retry sends its own defaults': {
-      text: 'isSame ? { ...event, message: original } : event',
+      text: '{ ...event, message: original.message, tags }',
       replacement: 'event',
       guarantee: 'A retry with a key is a duplicate if only defaults differ',
     },

@@ -141,7 +141,7 @@ export const SCENARIOS: readonly Scenario[] = [
     except: NO_RESULTS,
     settings: { tags: [JOB_TAG], maxAttempts: 1 },
     messages: [{ message: 'a' }, { messages: [] }, { messages: ['b', 'c'] }, { id: 7 }].map(
-      returning,
+      (value) => returning({ ...value, tags: [] }),
     ),
     async run(f) {
       assert.equal(await f.drain(), '');
@@ -157,7 +157,7 @@ export const SCENARIOS: readonly Scenario[] = [
     async run(f) {
       await f.client.createConsumer(JOBS, { tags: [JOB_TAG], holdRetention: true });
       const fill = async () => {
-        for (;;) await f.append([returning({ message: 'x'.repeat(200) })]);
+        for (;;) await f.append([returning({ message: 'x'.repeat(200), tags: [] })]);
       };
       await assert.rejects(fill, { problem: 'log-full' });
       const count = f.client.lastWritten;
@@ -182,7 +182,7 @@ export const SCENARIOS: readonly Scenario[] = [
     name: 'fails the attempt of an invalid result',
     except: NO_RESULTS,
     settings: { maxAttempts: 2, retryMs: 0 },
-    messages: [returning({ message: 7 })],
+    messages: [returning({ message: 7, tags: [] })],
     async run(f) {
       await f.drain();
       assert.deepEqual([await f.read(2), await f.listDead()], [[], [[1, 2]]]);

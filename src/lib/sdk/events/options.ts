@@ -70,10 +70,10 @@ export function addTags(encoded: Encoded, tags: Tags | undefined): Encoded {
   const isPerEvent = lists === tags;
   if (isPerEvent && lists.length !== count)
     throw new TypeError(`tags has ${lists.length} lists for ${count} events`);
-  const add = (event: EncodedEvent, index: number) => ({
-    ...event,
-    tags: event.tags.concat(lists[isPerEvent ? index : 0] ?? []),
-  });
+  const add = (event: EncodedEvent, index: number) => {
+    const addedTags = lists[isPerEvent ? index : 0] ?? [];
+    return { ...event, tags: event.tags.concat(addedTags), addedTags };
+  };
   return Array.isArray(encoded) ? encoded.map(add) : add(encoded, 0);
 }
 

@@ -4,7 +4,7 @@ import { CancelScope } from '../client/cancel-scope.ts';
 import type { ReplicatedLogClient } from '../client/client.ts';
 import type { ProblemError } from '../client/errors.ts';
 import type { AppendOptions } from '../client/options.ts';
-import type { Receipt } from '../client/responses.ts';
+import type { Entry, Receipt } from '../client/responses.ts';
 import { type Awaitable, isPromise } from './awaitable.ts';
 import { type Encoded, type EncodedEvent, parseJson, toDecision } from './codec.ts';
 import { addTags } from './options.ts';
@@ -64,10 +64,10 @@ export class Writer {
       const fields = readTraceFields(original.message);
       const count = [sent].flat().findLastIndex(({ defaults }) => defaults?.length) + 1;
       if (count === 0 && span === undefined && fields.traceparent === undefined) throw error;
-      const stored = [original.message];
+      const stored: Entry[] = [original];
       if (count > 1) {
         const rest = this.#log.readAll({ from: original.seq + 1, limit: count - 1, signal });
-        for await (const { message } of rest) stored.push(message);
+        for await (const entry of rest) stored.push(entry);
       }
       return send((encoded) => takeStoredDefaults(setTraceFields(encoded, fields), stored));
     };
@@ -95,15 +95,17 @@ export class Writer {
   }
 }
 
-/** Gives each event the text of its stored message, if the two differ only in defaults. */
-function takeStoredDefaults(encoded: Encoded, stored: readonly string[]): Encoded {
+/** Gives each event the text and the tags of its stored message, if the two differ only in defaults. */
+function takeStoredDefaults(encoded: Encoded, stored: readonly Entry[]): Encoded {
   const take = (event: EncodedEvent, at: number) => {
-    const { message, defaults = [] } = event;
+    const { message, defaults = [], addedTags = [] } = event;
     const original = stored[at];
-    const isSame =
-      original !== undefined &&
-      isSameExceptDefaults(parseJson(message), parseJson(original), defaults);
-    return isSame ? { ...event, message: original } : event;
+    if (original === undefined || original.message === message) return event;
+    if (!isSameExceptDefaults(parseJson(message), parseJson(original.message), defaults))
+      return event;
+    // The tag function may have used a generated default. Another tag of the caller must remain a difference.
+    const tags = [...new Set([...(original.tags ?? []), ...addedTags])];
+    return { ...event, message: original.message, tags };
   };
   return Array.isArray(encoded) ? encoded.map(take) : take(encoded, 0);
 }

@@ -130,6 +130,14 @@ describe('a retry with the same key', () => {
     assert.equal((await events.append(of(4))).seq, 6);
   });
 
+  it("is a duplicate if a tag has a generated default, but not if the caller's tags differ", async (t) => {
+    const { log } = await setUp(t);
+    const events = new EventLog(log, { a: event(SCHEMA, ({ id }) => [`order:${id}`]) });
+    const send = (tag: string) => events.append([of(1), of(2)], { ...KEY, tags: ['a', tag] });
+    assert.deepEqual([(await send('user:1')).seq, (await send('user:1')).seq], [1, 1]);
+    await assert.rejects(send('user:2'), { status: 422 });
+  });
+
   it('is a duplicate of a decision', async (t) => {
     const events = open(SCHEMA, (await setUp(t)).log);
     const decide = () => events.decide({ types: ['a'], ...KEY }, () => of(1));
