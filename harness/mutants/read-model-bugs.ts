@@ -82,8 +82,8 @@ export const READ_MODEL_BUGS: FeatureBugs = {
   },
   'src/lib/sdk/postgres/read-model/applier.ts': {
     'read models: a hung handler keeps its connection': {
-      text: 'scope.within(this.#applyEvents(attempt, events, tx))',
-      replacement: 'this.#applyEvents(attempt, events, tx)',
+      text: 'scope.within(this.#applyEvents(attempt, events, createTx))',
+      replacement: 'this.#applyEvents(attempt, events, createTx)',
       guarantee: '`project` closes the connection of a failed handler',
     },
     'read models: a call gets a whole append': {

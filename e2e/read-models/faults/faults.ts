@@ -125,6 +125,7 @@ export const FAULTS = {
       const applyAndFail = (tx: Driver) =>
         scene.apply(tx).then(() => tx.query('SELECT 1 / 0 AS never', []));
       await nest(scene, applyAndFail).catch(() => {});
+      await scene.native.failBatch?.().catch(() => {});
       await nest(scene, scene.apply);
     },
   },

@@ -10,6 +10,8 @@ export interface NativeCalls {
   nest?(work: Work): Promise<unknown>;
   /** Increments `totals`, and inserts into `applied`, as one nested write. */
   count?(seq: string): Promise<unknown>;
+  /** Runs an insert and a failing operation as one batch. */
+  failBatch?(): Promise<unknown>;
   /** Sends a COMMIT as a tagged template. */
   commit?(): Promise<unknown>;
   /** Starts a statement without awaiting its query, as a cursor does. */

@@ -19,6 +19,11 @@ export const wrap: Wrap = (tx: Prisma.TransactionClient) => [
   fromPrisma(tx),
   {
     nest: (inner) => tx.$transaction((nested) => inner(fromPrisma(nested))),
+    failBatch: () =>
+      tx.$transaction([
+        tx.applied.create({ data: { seq: '0', total: 1 } }),
+        tx.totals.delete({ where: { id: 0 } }),
+      ]),
     commit: async () => tx.$executeRaw`COMMIT`,
     count: async (seq) =>
       tx.totals.update({

@@ -107,6 +107,23 @@ const UNSTABLE: [name: string, schema: Schema, given: object][] = [
   ['the id is in a URL', z.object({ n: z.number().transform(() => new URL(`urn:${randomUUID()}`)) }), { n: 1 }],
 ];
 
+it('rejects each event whose schema reads the clock without storing it, also within one ms', async () => {
+  for (const read of [Date.now, () => new Date(), () => new Date().toISOString()]) {
+    const renaming = z
+      .object({ at: z.any().default(read) })
+      .transform(({ at }) => ({ createdAt: at }));
+    for (const schema of [renaming, WITH_ID.transform((fields) => ({ ...fields, at: read() }))])
+      for (let count = 0; count < 30; count += 1)
+        await assert.rejects(open(schema).encode({ type: 'a' }), /would differ on each read/);
+  }
+});
+
+it('accepts a transform of the current time that the event has', async (t) => {
+  t.mock.timers.enable({ apis: ['Date'], now: 5000 });
+  const schema = z.object({ s: z.number() }).transform(({ s }) => ({ at: new Date(s * 1000) }));
+  await assert.doesNotReject(open(schema).encode({ type: 'a', s: 5 } as never));
+});
+
 it('rejects a new event whose reads would differ', async () => {
   const message = /would differ on each read, .*; pass that value in the event/;
   for (const [name, schema, given] of UNSTABLE) {

@@ -90,6 +90,8 @@ const EVENTS: readonly Mistake[] = [
   ["another event of the job's type", () => ({ type: 'job' }), EMIT],
 ];
 
+const ENCODED: Mistake = ['an encoded event', () => ({ message: SECRET, tags: [] }), EMIT];
+
 const ERRORS: readonly (readonly [name: string, create: () => unknown])[] = [
   ['an Error', () => new Error('declined')],
   ['an Error of another realm', () => runInNewContext('new RangeError("declined")')],
@@ -151,7 +153,7 @@ async function settle(t: TestContext, start: Start, handler: () => unknown, opti
 
 for (const [subject, start, mistakes, ignored] of [
   ['consume', consume, [...UNFINISHED, ...NOT_RESULTS], [...IGNORED, ...EVENTS]],
-  ['work', work, [...UNFINISHED, ...EVENTS], [...IGNORED, ...NOT_RESULTS]],
+  ['work', work, [...UNFINISHED, ...EVENTS, ENCODED], [...IGNORED, ...NOT_RESULTS]],
   [
     'an async handler of work',
     asyncWork,

@@ -25,11 +25,20 @@ const NESTED_SAVEPOINT = 'replicated_log_nested';
 /** The transactions that one call of a handler begins. */
 export class NestedTransactions {
   #depth = 0;
-  /** Whether two have been open at once. Their statements may interleave, so neither can be rolled back alone. */
-  #haveOverlapped = false;
+  /** Whether other code has run beside the outermost one, whose rollback would also undo that code's statements. */
+  #hasSibling = false;
+  #wasBusy = false;
+  #followsBegin = false;
 
   get isOpen(): boolean {
     return this.#depth > 0;
+  }
+
+  /** Call it for each statement, before `translate`. A transaction's own code waits for its BEGIN, so any other is a sibling. */
+  noteStatement({ isConnectionBusy }: { readonly isConnectionBusy: boolean }): void {
+    this.#hasSibling ||= this.#followsBegin && isConnectionBusy;
+    this.#followsBegin = false;
+    this.#wasBusy = isConnectionBusy;
   }
 
   /** Returns the statement on a savepoint that has the effect of `sql`; undefined if there is none. */
@@ -37,12 +46,13 @@ export class NestedTransactions {
     const kind = PLAIN_CONTROL.exec(sql)?.groups;
     if (kind === undefined) return undefined;
     if (kind.begin !== undefined) {
-      this.#haveOverlapped = this.isOpen;
+      this.#hasSibling = this.isOpen || this.#wasBusy;
+      this.#followsBegin = true;
       this.#depth += 1;
       return `SAVEPOINT ${NESTED_SAVEPOINT}`;
     }
     const isCommit = kind.commit !== undefined;
-    if (!this.isOpen || (this.#haveOverlapped && !isCommit)) return undefined;
+    if (!this.isOpen || (this.#hasSibling && !isCommit)) return undefined;
     this.#depth -= 1;
     return `${isCommit ? 'RELEASE' : 'ROLLBACK TO'} ${NESTED_SAVEPOINT}`;
   }

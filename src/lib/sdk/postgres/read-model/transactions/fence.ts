@@ -1,6 +1,7 @@
 /**
  * Stands between the handlers of one transaction and its connection. A handler cannot end the transaction, hide a
- * failure, or send a statement after its own end. The async context shows which call of the handler has sent a statement.
+ * failure, or send a statement after its own end. Each call of the handler has a `tx` of its own. The async context
+ * identifies the sender of a statement on an ended `tx`, or on Prisma's, which all calls share.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { CancelScope } from '../../../client/cancel-scope.ts';
@@ -15,6 +16,8 @@ const ENDED =
  */
 const EVENT_SAVEPOINT = 'replicated_log_event';
 const PROBE = 'SELECT 1 AS one';
+/** The SQLSTATE of each statement after a failed one. */
+const IN_FAILED_TRANSACTION = '25P02';
 /** Prisma's code for a missing row, which is the result of a statement that has succeeded. */
 const NO_SUCH_ROW = 'P2025';
 
@@ -30,6 +33,9 @@ interface Call {
   /** The statement that defines `EVENT_SAVEPOINT`. */
   savepoint?: Promise<unknown>;
 }
+
+/** What a library's `tx` calls. */
+export type Gate = Pick<Fence, 'send' | 'nest' | 'fail'>;
 
 /** A `Fence` is the sender of its own statements. */
 const senders = new AsyncLocalStorage<Call | Fence>();
@@ -65,7 +71,7 @@ export class Fence {
   }
 
   /** Resolves if the handler and all its statements have succeeded. */
-  async runHandler(seq: number, handler: () => unknown): Promise<void> {
+  async runHandler(seq: number, handler: (gate: Gate) => unknown): Promise<void> {
     this.#scope.throwIfOver();
     if (!this.#hasSeenOwnStatement)
       throw new TypeError('project() cannot observe the statements of this SQL client');
@@ -73,7 +79,7 @@ export class Fence {
     this.#newestCall = call;
     try {
       // A returned query starts only when it is awaited, which must happen in the call's context.
-      await senders.run(call, async () => await handler());
+      await senders.run(call, async () => await handler(this.#createGate(call)));
     } finally {
       call.isRunning = false;
     }
@@ -82,7 +88,8 @@ export class Fence {
     await new Promise((resolve) => process.nextTick(resolve));
     if (this.failure !== undefined) throw this.failure.error;
     if (call.sqlError !== undefined)
-      await this.query(PROBE).catch(() => {
+      await this.query(PROBE).catch((error) => {
+        if (findSqlState(error) !== IN_FAILED_TRANSACTION) throw error;
         const problem = 'a statement has failed, which only a rollback to a savepoint can undo';
         throw new Error(problem, { cause: call.sqlError });
       });
@@ -126,11 +133,13 @@ export class Fence {
     const call = this.#findSender();
     if (!this.#admits(call)) return this.#reject(call, new Error(ENDED));
     const keyword = findTransactionControl(text);
+    call.nested.noteStatement({ isConnectionBusy: this.#pending.size > 0 });
     if (keyword === undefined) return this.#sendFor(call, text, run);
     const replacement = call.nested.translate(text);
     if (replacement !== undefined)
       return this.#sendFor(call, replacement, () => this.#sendOwn(replacement));
-    const advice = 'nest a plain BEGIN and COMMIT, one transaction at a time, or use a SAVEPOINT';
+    const advice =
+      'a nested transaction needs a BEGIN without a mode, in a query of its own, and nothing may run beside it';
     const problem = `tx rejects this ${keyword}, because project() owns the transaction; ${advice}`;
     return this.#reject(call, new TypeError(problem));
   }
@@ -151,6 +160,17 @@ export class Fence {
     return error;
   }
 
+  /** A callback of a queue or a socket may have the context of the earlier call that has created it. */
+  #createGate(call: Call): Gate {
+    const enter = <Result>(work: () => Result) =>
+      call.isRunning ? senders.run(call, work) : work();
+    return {
+      send: (text, run) => enter(() => this.send(text, run)),
+      nest: (run) => enter(() => this.nest(run)),
+      fail: (error) => enter(() => this.fail(error)),
+    };
+  }
+
   #sendOwn(text: string, values: unknown[] = []): Promise<unknown> {
     return this.#track(senders.run(this, start, () => (this.#db as Driver).query(text, values)));
   }
@@ -162,7 +182,8 @@ export class Fence {
       if (Object(error).code === NO_SUCH_ROW) return;
       // After a `query_timeout`, the statement may still run, or never.
       if (findSqlState(error) === undefined) this.failure ??= { error, seq: call.seq };
-      else call.sqlError ??= error;
+      else if (findSqlState(error) === IN_FAILED_TRANSACTION) call.sqlError ??= error;
+      else call.sqlError = error;
     });
   }
 

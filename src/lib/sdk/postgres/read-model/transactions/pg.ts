@@ -2,7 +2,7 @@
 import type { Driver } from '../../database.ts';
 import { LEAKED_TRANSACTION } from '../../sessions.ts';
 import type { ProjectTransaction } from '../types.ts';
-import type { Fence } from './fence.ts';
+import type { Gate } from './fence.ts';
 import type { Transactor } from './transactor.ts';
 
 /** The SQLSTATE of the notice for a BEGIN inside a transaction. */
@@ -30,8 +30,7 @@ export function transactWithPg(pool: PgPool): Transactor {
       try {
         scope.throwIfOver();
         await scope.within(begin(client));
-        const tx = createTx(client, fence);
-        await work(tx, tx);
+        await work((gate) => createTx(client, gate), createTx(client, fence));
         await scope.within(client.query('COMMIT'));
       } catch (error) {
         client.release(true);
@@ -55,7 +54,7 @@ async function begin(client: ProjectTransaction): Promise<void> {
   if (wasOpen) throw new Error(LEAKED_TRANSACTION);
 }
 
-function createTx(client: ProjectTransaction, fence: Fence): Driver {
+function createTx(client: ProjectTransaction, gate: Gate): Driver {
   const query = (given: string | QueryConfig, values?: unknown[], callback?: unknown) => {
     const config: QueryConfig = typeof given === 'string' ? { text: given } : Object(given);
     const usesCallback = [values, callback, config.callback, config.submit].some(
@@ -63,8 +62,8 @@ function createTx(client: ProjectTransaction, fence: Fence): Driver {
     );
     // Such a caller would not see a rejected promise.
     if (usesCallback || typeof config.text !== 'string')
-      throw fence.fail(new TypeError(UNSUPPORTED));
-    return fence.send(config.text, () => client.query(given, values));
+      throw gate.fail(new TypeError(UNSUPPORTED));
+    return gate.send(config.text, () => client.query(given, values));
   };
   const { escapeIdentifier, escapeLiteral } = client;
   // Kysely releases its connection after each statement, and Prisma 8 connects its client and listens to it.

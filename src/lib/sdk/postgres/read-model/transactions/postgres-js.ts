@@ -1,11 +1,12 @@
 /** Transactions on the `sql` of postgres.js or of Bun. */
 import { fromPostgresJs } from '../../adapters.ts';
-import type { Fence } from './fence.ts';
+import type { Gate } from './fence.ts';
 import type { Transactor } from './transactor.ts';
 
-const UNSUPPORTED = 'a query of tx has no cursor or stream; await its rows';
 /** These build values and fragments, and send nothing. */
 const HELPERS = ['array', 'identifier', 'json', 'typed', 'types'];
+/** These would bypass the fence, or end the transaction. */
+const UNSUPPORTED_METHODS = ['batch', 'file', 'notify', 'prepare', 'rollback'];
 /** Each would start a query without its `then`. */
 const STREAMING_METHODS = ['cursor', 'forEach', 'readable', 'writable'];
 
@@ -30,28 +31,27 @@ export function transactWithPostgresJs(sql: PostgresJs): Transactor {
     );
   return {
     run: (fence, work) =>
-      sql.begin('isolation level read committed', (inner) => {
-        const tx = createTx(inner, fence);
-        return work(tx, fromPostgresJs(tx));
-      }),
+      sql.begin('isolation level read committed', (inner) =>
+        work((gate) => createTx(inner, gate), fromPostgresJs(createTx(inner, fence))),
+      ),
   };
 }
 
-function createTx(sql: PostgresJs, fence: Fence): PostgresJs {
+function createTx(sql: PostgresJs, gate: Gate): PostgresJs {
   const tx = (first: unknown, ...values: unknown[]) => {
     const built = sql(first, ...values);
     if (!Array.isArray(first) || !('raw' in first)) return built;
     const fragments = values.map((value) => texts.get(value as object) ?? '?');
-    return fenceQuery(built as Promise<unknown>, String.raw({ raw: first }, ...fragments), fence);
+    return fenceQuery(built as Promise<unknown>, String.raw({ raw: first }, ...fragments), gate);
   };
   const unsafe = (text: string, ...rest: unknown[]) =>
-    fenceQuery(sql.unsafe(text, ...rest) as Promise<unknown>, text, fence);
+    fenceQuery(sql.unsafe(text, ...rest) as Promise<unknown>, text, gate);
   const wrapNesting =
     (name: 'begin' | 'savepoint') =>
     (...args: unknown[]) =>
-      fence.nest((limit) => {
+      gate.nest((limit) => {
         const wrap = (callback: Callback) => (inner: PostgresJs) =>
-          limit(runCallback(callback, createTx(inner, fence)));
+          limit(runCallback(callback, createTx(inner, gate)));
         const wrapped = args.map((arg) =>
           typeof arg === 'function' ? wrap(arg as Callback) : arg,
         );
@@ -59,6 +59,7 @@ function createTx(sql: PostgresJs, fence: Fence): PostgresJs {
       });
   const helpers = Object.fromEntries(HELPERS.map((name) => [name, Reflect.get(sql, name)]));
   const nesting = { begin: wrapNesting('begin'), savepoint: wrapNesting('savepoint') };
+  rejectMethods(tx, UNSUPPORTED_METHODS, gate);
   return Object.assign(tx, helpers, nesting, { unsafe });
 }
 
@@ -69,19 +70,16 @@ async function runCallback(callback: Callback, tx: PostgresJs): Promise<unknown>
 }
 
 /** A query starts when it is first awaited. It keeps its class, by which its library recognizes a fragment. */
-function fenceQuery(query: Promise<unknown>, text: string, fence: Fence): Promise<unknown> {
+function fenceQuery(query: Promise<unknown>, text: string, gate: Gate): Promise<unknown> {
   const { then } = query;
   const run = () => new Promise((resolve, reject) => then.call(query, resolve, reject));
   let result: Promise<unknown> | undefined;
   const send = () => {
-    result ??= fence.send(text, run);
+    result ??= gate.send(text, run);
     return result;
   };
-  const rejectStream = () => {
-    throw fence.fail(new TypeError(UNSUPPORTED));
-  };
   texts.set(query, text);
-  for (const name of STREAMING_METHODS) Reflect.set(query, name, rejectStream);
+  rejectMethods(query, STREAMING_METHODS, gate);
   return Object.assign(query, {
     // biome-ignore lint/suspicious/noThenProperty: it replaces that of a promise
     then: (...callbacks: []) => send().then(...callbacks),
@@ -92,4 +90,12 @@ function fenceQuery(query: Promise<unknown>, text: string, fence: Fence): Promis
       return query;
     },
   });
+}
+
+function rejectMethods(target: object, names: readonly string[], gate: Gate): void {
+  for (const name of names)
+    Reflect.set(target, name, () => {
+      const problem = `the tx of project() does not support ${name}(); await a template or unsafe() instead`;
+      throw gate.fail(new TypeError(problem));
+    });
 }

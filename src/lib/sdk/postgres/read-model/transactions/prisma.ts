@@ -1,6 +1,6 @@
 /** Transactions on Prisma 7. The fence sees whole operations, each of which may have several statements. */
 import { fromPrisma } from '../../adapters.ts';
-import type { Fence } from './fence.ts';
+import type { Gate } from './fence.ts';
 import type { Transactor } from './transactor.ts';
 
 /** The longest timer. Prisma's own limit would end the transaction within a nested write; `handlerTimeoutMs` applies instead. */
@@ -11,7 +11,7 @@ type Callback = (tx: Prisma) => Promise<unknown>;
 
 export interface Prisma {
   $extends(extension: object): Prisma;
-  $transaction(work: Callback | unknown[], options?: object): PromiseLike<unknown>;
+  $transaction(work: Callback | PromiseLike<unknown>[], options?: object): PromiseLike<unknown>;
   $queryRawUnsafe(text: string, ...values: unknown[]): PromiseLike<unknown>;
 }
 
@@ -30,7 +30,7 @@ export function transactWithPrisma(prisma: Prisma): Transactor {
         fence.send(model === undefined ? extractSql(args) : '', () => query(args));
       const fenced = prisma.$extends({ query: { $allOperations } });
       return fenced.$transaction(
-        (inner) => work(createTx(inner, fence), fromPrisma(inner)),
+        (inner) => work((gate) => createTx(inner, gate), fromPrisma(inner)),
         OPTIONS,
       );
     },
@@ -44,12 +44,14 @@ function extractSql(args: unknown): string {
 }
 
 /** No query extension sees a nested transaction. */
-function createTx(tx: Prisma, fence: Fence): Prisma {
-  const $transaction: Prisma['$transaction'] = (work, options) =>
-    fence.nest((limit) => {
-      if (typeof work !== 'function') return tx.$transaction(work, options);
-      return tx.$transaction((inner) => limit(Promise.try(work, createTx(inner, fence))), options);
-    });
+function createTx(tx: Prisma, gate: Gate): Prisma {
+  const $transaction: Prisma['$transaction'] = (work, options) => {
+    // For an array, Prisma would define no savepoint.
+    const callback = Array.isArray(work) ? () => Array.fromAsync(work) : work;
+    return gate.nest((limit) =>
+      tx.$transaction((inner) => limit(Promise.try(callback, createTx(inner, gate))), options),
+    );
+  };
   return new Proxy(tx, {
     get: (_, name) => (name === '$transaction' ? $transaction : Reflect.get(tx, name)),
   });

@@ -1,13 +1,13 @@
 /** What `project` needs from a SQL library. */
 import type { CancelScope } from '../../../client/cancel-scope.ts';
 import type { Driver } from '../../database.ts';
-import type { Fence } from './fence.ts';
+import type { Fence, Gate } from './fence.ts';
 
 /**
- * @param tx the handlers' argument, whose statements pass the fence
- * @param db runs SQL on `tx`
+ * @param createTx returns the argument for one call of the handler
+ * @param db runs SQL through the fence, by the route of such a `tx`
  */
-export type Work = (tx: unknown, db: Driver) => Promise<void>;
+export type Work = (createTx: (gate: Gate) => unknown, db: Driver) => Promise<void>;
 
 export interface Transactor {
   /**
