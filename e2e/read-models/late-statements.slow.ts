@@ -23,7 +23,11 @@ import { ReadModel } from './src/postgres.ts';
 
 const { connectionString, nodes, settings } = JSON.parse(process.argv[1]);
 const log = new ReplicatedLogClient({ nodes });
-const model = new ReadModel(new pg.Pool({ connectionString }), log, settings);
+const pool = new pg.Pool({ connectionString });
+const query = pool.query.bind(pool);
+// As if it had to wait for a connection.
+pool.query = (...args) => new Promise((resolve) => setTimeout(resolve, 20)).then(() => query(...args));
+const model = new ReadModel(pool, log, settings);
 async function record(tx) {
   await model.caughtUp();
   await tx.query('SELECT 1');
