@@ -79,8 +79,8 @@ describe('a late statement', { skip: skipWithoutPostgres, concurrency: 3 }, () =
     const rig = await startRig(t, postgres.url);
     await assert.rejects(rig.insert(await keepTx(rig), [-1]), /tx has ended/);
     await rig.append(2);
-    await assert.rejects(rig.model.caughtUp(), { ...LOST, message: /missing await, and rebuild/ });
     await assert.rejects(rig.model.status(), LOST);
+    await assert.rejects(rig.model.caughtUp(), { ...LOST, message: /missing await, and rebuild/ });
     rig.follow();
     assert.equal((await rig.awaitError(2)).reason, 'statement-lost');
     assert.deepEqual(await rig.list(), [1]);

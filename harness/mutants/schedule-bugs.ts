@@ -3,6 +3,11 @@ import type { FeatureBugs } from './mutant.ts';
 
 export const SCHEDULE_BUGS: FeatureBugs = {
   'src/lib/sdk/events/tick-log.ts': {
+    'schedule: a remembered tick overrides the log': {
+      text: 'if (isFirstRead) this.#newestTime = Number.NEGATIVE_INFINITY;',
+      replacement: '',
+      guarantee: "After a restore, a schedule continues from the backup's newest tick",
+    },
     'schedule: a tick is unconditional': {
       text: "{ tags, unless, w: 'majority', key,",
       replacement: "{ tags, w: 'majority',",
@@ -71,11 +76,6 @@ export const SCHEDULE_BUGS: FeatureBugs = {
     'schedule: a trimmed tick counts as missed': {
       text: 'await this.#skipTrimmed(state, trimmedTime);',
       guarantee: 'A tick that retention has removed is not repeated',
-    },
-    'schedule: a remembered tick overrides the log': {
-      text: 'time === null ? this.#fallback : this.#ticks.newestTime',
-      replacement: 'Math.max(time ?? 0, this.#fallback)',
-      guarantee: "After a restore, a schedule continues from the backup's newest tick",
     },
     'schedule: since is no fallback': {
       text: '(state)) this.#fallback = this.#since;',

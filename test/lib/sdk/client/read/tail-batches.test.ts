@@ -112,7 +112,8 @@ describe('tailBatches()', () => {
     const { client, pages } = await serve(t, formatAt(1, 1) + formatAt(2, 2), formatAt(2, 3));
     pages.push(rejectWith(503, 'shutting-down'));
     const batches = client.tailBatches();
-    assert.deepEqual([await readNext(batches), await readNext(batches)], ['1 @1', '2,3 @3']);
+    assert.equal(await readNext(batches), '1 @1');
+    assert.equal(await readNext(batches), '2,3 @3');
   });
 
   for (const reason of ['trimmed', 'other-log'])
