@@ -263,3 +263,15 @@ describe('a leadership transfer', () => {
     assert.equal(isOffered(harness.replicate()), true);
   });
 });
+
+it('a pull reports the ack of a dead letter that has been retried as ignored', () => {
+  const harness = consuming(1);
+  const pull = harness.begin();
+  pull.step();
+  const consumer = getConsumer(harness);
+  const nack = pull.taken.map((id) => ({ id, error: 'e', retryMs: null, isPermanent: true }));
+  harness.begin({ nack, max: 0 });
+  assert.equal(consumer.retry([1], 0), 1);
+  harness.begin({ ack: pull.taken, max: 0 }).confirm();
+  harness.replicate().ended({ ...NOTHING, expired: pull.taken, ignored: pull.taken });
+});
