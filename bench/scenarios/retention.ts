@@ -20,7 +20,10 @@ export const retention: Scenario = {
   shows: `memory and disk usage of a master that retains ${RETAIN_BYTES / MEBIBYTE} MiB, while 100-byte messages are appended in batches of 1000`,
   async run() {
     const disks = temporaryDirectory(settings.diskDirectory);
-    const { master } = await startCluster(0, { disks, environment: { RETAIN_BYTES } });
+    const { master } = await startCluster(0, {
+      disks,
+      environment: { RETAIN_BYTES, RETAIN_MS: 0 },
+    });
     const rows: [label: string, memoryMiB: number, filesMiB: number][] = [];
     let before = 0;
     for (const millions of STEPS) {

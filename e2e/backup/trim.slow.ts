@@ -29,8 +29,8 @@ async function backUpAndTrim(t: TestContext, master: HasUrl): Promise<string> {
 describe('backup --trim after a trim of all messages', { concurrency: 2 }, () => {
   for (const [settings, start] of [
     [{ RETAIN_MS: '45d' }, 1],
-    [{ RETAIN_MESSAGES: 4 }, 7],
-    [{ RETAIN_BYTES: 30 }, 8],
+    [{ RETAIN_MESSAGES: 4, RETAIN_MS: 0 }, 7],
+    [{ RETAIN_BYTES: '30B', RETAIN_MS: 0 }, 8],
     [{ RETAIN_MS: '45d', RETAIN_MESSAGES: 4 }, 7],
   ] as const) {
     it(`starts at seq ${start} with ${Object.keys(settings).join(' and ')}`, async (t) => {

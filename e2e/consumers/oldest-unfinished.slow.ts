@@ -10,10 +10,11 @@ import { processes } from '../../harness/support/nodes/processes.ts';
 /** Counts 100,000 bytes with its quotes, its comma and its offset. */
 const FILLER = { message: 'x'.repeat(100_000 - 7), w: 'all' };
 
-it('reports a snoozed job in a sealed segment before it is dropped, also after a failover and a restart', async (t) => {
+it('reports a snoozed job in a sealed segment before it holds the log, also after a failover and a restart', async (t) => {
   const [members, first, second] = await processes.startElected(t, {
     ...SMALL_SEGMENTS,
-    RETAIN_BYTES: 1_000_000,
+    RETAIN_BYTES: '1MB',
+    RETAIN_MS: 0,
   });
   const fill = async (count: number) => {
     for (let i = 0; i < count; i += 1) await mustAppend(await members.master(), FILLER);
@@ -34,16 +35,13 @@ it('reports a snoozed job in a sealed segment before it is dropped, also after a
   await fill(1);
   await indexedSegments(second.directory);
   await members.changeMaster(second);
-  assert.match(
-    await readWarnings(),
-    /mailer .* 50% of the retention; from 100% it will be dropped/,
-  );
+  assert.match(await readWarnings(), /mailer .* 50% of the retention; from 100% it holds the log/);
 
   await Promise.all(members.nodes.map((member) => member.kill()));
   await Promise.all(members.nodes.map((member) => member.start()));
   await members.waitUntilHealthy();
   const master = await members.master();
-  const after = await new ConsumerAt(master).create({ tags: ['job'], holdRetention: true });
+  const after = await new ConsumerAt(master).create({ tags: ['job'] });
   await fill(6);
   assert.match(await readWarnings(), /110% of the retention; from 100% it holds the log/);
   const { body: metrics } = await request(`${master.url}/metrics`);
@@ -51,6 +49,9 @@ it('reports a snoozed job in a sealed segment before it is dropped, also after a
   assert.match(metrics, /^replicated_log_consumer_holds_retention\S+ 1$/m);
   assert.match(metrics, /^replicated_log_consumer_oldest_unfinished_seconds\S+ [0.]*[1-9]/m);
 
-  await after.create({ tags: ['job'], holdRetention: false });
+  assert.equal(
+    (await request(`${master.url}/messages?before=2`, { method: 'DELETE' })).status,
+    200,
+  );
   await after.until({ skipped: 1, retentionUsed: 0, oldestUnfinishedMs: 0 });
 });

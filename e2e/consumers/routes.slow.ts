@@ -60,7 +60,13 @@ describe('PUT /consumers/{name}', () => {
     const fixed = { name: 'mailer', tags: null, from: null, orderBy: null };
     const delays = { delayMs: 0, retryMs: 1000, delayed: 0, acked: 0, paused: false };
     const rates = { maxPerMinute: 0, maxPerKeyPerMinute: 0, rateLimited: false };
-    const workers = { readyLagMs: 0, retrying: 0, retentionUsed: 0, ...rates };
+    const workers = {
+      readyLagMs: 0,
+      retrying: 0,
+      retentionUsed: 0,
+      retentionWaits: false,
+      ...rates,
+    };
     const described = {
       ...fixed,
       ...limits,

@@ -1,7 +1,7 @@
 /** Trims and consumers on real nodes: holds, a crash of all nodes, and a deposed master's own trim. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { describe, it } from 'node:test';
+import { describe, it, type TestContext } from 'node:test';
 import { runCommand } from '../../harness/support/command.ts';
 import { type HasUrl, mustAppend, post, request } from '../../harness/support/http/client.ts';
 import { ConsumerAt, idsOf, seqsOf } from '../../harness/support/http/consumers.ts';
@@ -62,8 +62,12 @@ describe('trims with an elected master', () => {
     assert.equal((await new ConsumerAt(a).get()).body.skipped, 0);
   });
 
-  it('keep held messages that a former master has trimmed, in a handover and a failover', async (t) => {
-    const [members, former, a, b] = await processes.startElected(t, { RETAIN_MESSAGES: 3 });
+  /** The first master has trimmed seqs 1 to 3 alone, and is down. */
+  async function replaceAfterLoneTrim(t: TestContext) {
+    const [members, former, a, b] = await processes.startElected(t, {
+      RETAIN_MESSAGES: 3,
+      RETAIN_MS: 0,
+    });
     await mustAppend(former, { messages: MESSAGES, w: 'all' });
     for (const member of [a, b]) member.pause();
     await post(`${former.url}/messages`, { messages: MESSAGES }, { prefer: 'wait=0' });
@@ -73,6 +77,20 @@ describe('trims with an elected master', () => {
     });
     await Promise.all(members.nodes.map((member) => member.kill()));
     await Promise.all([a.start(CAMPAIGNS), b.start(FOLLOWS)]);
+    return [members, former, a, b] as const;
+  }
+
+  it('elect a former master that has trimmed messages for which only a count would wait', async (t) => {
+    const [members, former, a, b] = await replaceAfterLoneTrim(t);
+    await new ConsumerAt(await members.master()).create();
+    await Promise.all([a.kill(), b.kill()]);
+    await Promise.all([b.start(FOLLOWS), former.start(CAMPAIGNS)]);
+    assert.equal(await members.master(), former);
+    assert.equal((await new ConsumerAt(former).get()).body.skipped, 3);
+  });
+
+  it('keep held messages that a former master has trimmed, in a handover and a failover', async (t) => {
+    const [members, former, a, b] = await replaceAfterLoneTrim(t);
     await new ConsumerAt(await members.master()).create({ holdRetention: true });
     await former.start(CAMPAIGNS);
     await members.waitUntilHealthy();

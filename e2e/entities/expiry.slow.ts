@@ -58,7 +58,7 @@ describe('a trim that overtakes a read', () => {
 });
 
 it('no process sees a part of a state, through retention, a lagging secondary and a failover', async (t) => {
-  const environment = { ...SHORT_ELECTION_TIMEOUT, RETAIN_MESSAGES: 20 };
+  const environment = { ...SHORT_ELECTION_TIMEOUT, RETAIN_MESSAGES: 20, RETAIN_MS: 0 };
   const [, master, lagging, inSync] = await startElected(t, environment);
   await setFaults(lagging, { delayMs: 15 });
   const nodes = [lagging, inSync, master];

@@ -237,12 +237,11 @@ describe('every job is accounted for', { concurrency: 2 }, () => {
 });
 
 describe('a replay that retention overtakes', { concurrency: 2 }, () => {
-  const RETAIN_MESSAGES = 20;
   const JOBS = ['a', 'b', 'skipped by the bug'];
 
-  /** Follows the guide. While the first replayed job runs, the log grows by all that it retains. */
+  /** Follows the guide. While the first replayed job runs, the jobs and their results are trimmed. */
   async function replayUnderRetention(t: TestContext, settings: { holdRetention?: boolean }) {
-    const { master } = await startCluster(t, { count: 0, master: { RETAIN_MESSAGES } });
+    const { master } = await startCluster(t, { count: 0 });
     const client = new ReplicatedLogClient({ nodes: [master.url], signal: t.signal });
     const run = (command = '') => runCommand(t, [master], command.split(' ')).succeeded();
     const deploy = (more: object, handle: (job: string) => Promise<boolean>) => {
@@ -280,11 +279,12 @@ describe('a replay that retention overtakes', { concurrency: 2 }, () => {
     await run(resume);
     await waitFor('the first replayed job', () => finishJob);
     const { seq } = await client.append('after the first results');
-    await client.append(Array(RETAIN_MESSAGES).fill('padding'));
-    if (!settings.holdRetention)
-      await waitFor('the trim', async () => (await client.read({ last: 0 })).start >= seq);
+    // A trim drops unfinished messages as RETAIN_MS does, but at a known moment.
+    const trimmed = client.trim(seq, { onHeld: () => {} });
+    if (!settings.holdRetention) await trimmed;
     finishJob?.();
     await drain();
+    await trimmed;
     const added: string[] = [];
     for await (const result of client.readAll({ tags: ['result'] }))
       if (result.seq > seq) added.push(result.message);

@@ -432,12 +432,11 @@ describe('the metrics of the alerts', { concurrency: 4 }, () => {
       holds: 'replicated_log_consumer_holds_retention',
     },
     async (t, metrics) => {
-      const master = await startRecovered(t, [], { RETAIN_MESSAGES: 100 });
-      const mailer = await new ConsumerAt(master).create();
+      const master = await startRecovered(t, [], { RETAIN_MESSAGES: 100, RETAIN_MS: 0 });
+      await new ConsumerAt(master).create();
       await metrics.expect(master, { used: 0, holds: 0 });
       await mustAppend(master, { messages: Array(60).fill('job') });
-      await metrics.until(master, { used: [0.59, 0.6], holds: 0 });
-      await mailer.create({ holdRetention: true });
+      await metrics.until(master, { used: [0.59, 0.6], holds: 1 });
       await mustAppend(master, { messages: Array(90).fill('job') });
       await metrics.until(master, { used: [1.49, 1.5], holds: 1 });
     },

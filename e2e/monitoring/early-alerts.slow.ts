@@ -76,14 +76,21 @@ describe('an alert', options, () => {
     assert(run.rejectedAt !== null && warning.first <= run.rejectedAt - LEAD_STEPS);
   });
 
-  for (const retention of RETENTION_SETTINGS) {
-    it(`fires before ${retention} drops a stuck job`, async (t) => {
+  it('fires before RETAIN_MS drops a stuck job', async (t) => {
+    const run = await JobRun.start(t, { ...LIMITED, retention: 'RETAIN_MS', hasStuckJob: true });
+    await run.advance(0.4);
+    assert.deepEqual(run.recorder.evaluate(), []);
+    await run.advance(0.8);
+    assertAlerts(run, run.skippedAt, ['ConsumerWillSkip'], ['ConsumerSkipped']);
+    assert.equal(run.rejectedAt, null);
+  });
+
+  for (const retention of ['RETAIN_BYTES', 'RETAIN_MESSAGES'] as const) {
+    it(`fires before a stuck job for which ${retention} waits fills the log`, async (t) => {
       const run = await JobRun.start(t, { ...LIMITED, retention, hasStuckJob: true });
-      await run.advance(0.4);
-      assert.deepEqual(run.recorder.evaluate(), []);
-      await run.advance(0.8);
-      assertAlerts(run, run.skippedAt, ['ConsumerWillSkip'], ['ConsumerSkipped']);
-      assert.equal(run.rejectedAt, null);
+      await run.advance(1.5);
+      assertAlerts(run, run.rejectedAt, ['ConsumerHoldsLog', 'AlmostFull'], ['Full']);
+      assert.equal(run.skippedAt, null);
     });
   }
 });

@@ -47,12 +47,16 @@ export class JobRun {
 
   static async start(t: TestContext, options: RunOptions): Promise<JobRun> {
     const { periodBytes, retention, environment, holdRetention = false } = options;
-    const limits = { RETAIN_MS: '45d', RETAIN_BYTES: periodBytes, RETAIN_MESSAGES: PERIOD_JOBS };
+    const limits = {
+      RETAIN_MS: '45d',
+      RETAIN_BYTES: `${periodBytes}B`,
+      RETAIN_MESSAGES: PERIOD_JOBS,
+    };
     const clockFile = `${newDirectory(t)}/clock`;
     writeFileSync(clockFile, '');
     const master = await processes.startRecovered(t, [], {
       ...environment,
-      ...(retention && { [retention]: limits[retention] }),
+      ...(retention && { RETAIN_MS: 0, [retention]: limits[retention] }),
       TEST_CLOCK_FILE: clockFile,
       NODE_OPTIONS: `--import ${PRELOAD_URL}`,
     });
@@ -114,7 +118,8 @@ export class JobRun {
   async #waitForTrim(): Promise<void> {
     const { retention, holdRetention, hasStuckJob } = this.#options;
     const seq = this.#length - PERIOD_JOBS - STEP_JOBS;
-    if (seq < 1 || retention === undefined || (holdRetention && hasStuckJob)) return;
+    const isHeld = hasStuckJob && (holdRetention || retention !== 'RETAIN_MS');
+    if (seq < 1 || retention === undefined || isHeld) return;
     await waitFor(`seq ${seq} to be trimmed`, async () => {
       await this.#runRetention();
       return (await request(`${this.#master.url}/messages/${seq}`)).status === 410;

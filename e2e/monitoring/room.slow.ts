@@ -78,7 +78,11 @@ describe('a full log', () => {
   });
 
   it('names its holders in forwarded and bulk appends, and in `health` at any member', async (t) => {
-    const [, master, other] = await startElected(t, { MAX_LOG_BYTES: 1050, RETAIN_MESSAGES: 2 });
+    const [, master, other] = await startElected(t, {
+      MAX_LOG_BYTES: 1050,
+      RETAIN_MESSAGES: 2,
+      RETAIN_MS: 0,
+    });
     const log = new ReplicatedLogClient({ nodes: [other.url] });
     await log.createConsumer('mail', { holdRetention: true });
     const single = await fill(other);
@@ -151,8 +155,10 @@ describe('the room of a node', () => {
 
 describe('`health` with retention', () => {
   it('warns about a message that will be dropped, and exits with 0', async (t) => {
-    const node = await startRecovered(t, [], { RETAIN_MESSAGES: 10 });
+    const node = await startRecovered(t, [], { RETAIN_MS: '1ms' });
     const log = new ReplicatedLogClient({ nodes: [node.url] });
+    // Its hold keeps the expired messages of `mail`.
+    await log.createConsumer('audit', { holdRetention: true });
     await log.createConsumer('mail');
     await log.append([...'abcdefg']);
     await log.createConsumer('new', { from: 'end' });
@@ -162,7 +168,7 @@ describe('`health` with retention', () => {
 
   it('reports that consumers are not checked without the token', async (t) => {
     const tokens = { API_TOKEN: 'the-token-of-clients', CLUSTER_TOKEN: 'the-token-of-members' };
-    const node = await startRecovered(t, [], { RETAIN_MESSAGES: 10, ...tokens });
+    const node = await startRecovered(t, [], { RETAIN_MESSAGES: 10, RETAIN_MS: 0, ...tokens });
     assert.equal((await runHealth(t, node, /consumers are not checked: set API_TOKEN/)).code, 0);
   });
 
@@ -171,7 +177,7 @@ describe('`health` with retention', () => {
     ['does not list them in time', false, /not checked: no response/],
   ] as const)
     it(`reports that consumers are not checked if the master ${name}`, async (t) => {
-      const node = await startRecovered(t, [], { RETAIN_MESSAGES: 10 });
+      const node = await startRecovered(t, [], { RETAIN_MESSAGES: 10, RETAIN_MS: 0 });
       const mail = await put(`${node.url}/consumers/mail`, {});
       const consumers = [{ ...mail.body, retentionUsed: undefined }];
       const body = await health(node);

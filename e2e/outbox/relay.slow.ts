@@ -163,7 +163,9 @@ describe('a relay', { skip: skipWithoutPostgres, concurrency: 4 }, () => {
   });
 
   test('appends each row once although retention overtakes its batches', async (t) => {
-    const rig = await OutboxRig.start(t, postgres.url, { log: { env: { RETAIN_MESSAGES: 10 } } });
+    const rig = await OutboxRig.start(t, postgres.url, {
+      log: { env: { RETAIN_MESSAGES: 10, RETAIN_MS: 0 } },
+    });
     assert.equal((await rig.relayAll(listMessages(1200))).at(-1), 'm1200');
     assert.equal((await rig.log.read({ last: 0 })).length, 1200);
   });

@@ -27,14 +27,21 @@ function startInContainer(t: TestContext, settings: Record<string, string | numb
 /** About 1 MB. */
 const BATCH = { messages: Array(100).fill('x'.repeat(10_000)), w: 1 };
 
-for (const retention of [{ RETAIN_BYTES: 20e6 }, { RETAIN_MESSAGES: 2000 }])
+for (const retention of [
+  { RETAIN_BYTES: 20e6, RETAIN_MS: 0 },
+  { RETAIN_MESSAGES: 2000, RETAIN_MS: 0 },
+])
   it(`a master without a disk trims at ${JSON.stringify(retention)} in a small container`, async (t) => {
     const master = await startInContainer(t, retention);
     for (const _ of range(1, 30)) assert.equal((await append(master, BATCH)).status, 201);
     await waitFor('a trim', async () => (await health(master)).start > 900);
   });
 
-for (const retention of [{ RETAIN_MS: '7d' }, { RETAIN_MESSAGES: 1e6 }, { RETAIN_BYTES: '1GiB' }])
+for (const retention of [
+  { RETAIN_MS: '7d' },
+  { RETAIN_MESSAGES: 1e6, RETAIN_MS: 0 },
+  { RETAIN_BYTES: '1GiB', RETAIN_MS: 0 },
+])
   it(`a master without a disk returns 507 before ${JSON.stringify(retention)} outgrows its container`, async (t) => {
     const master = await startInContainer(t, retention);
     let megabytes = 0;

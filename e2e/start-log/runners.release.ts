@@ -21,7 +21,7 @@ const TYPESCRIPT_5 = join(ROOT, 'tools/client-generator/node_modules/typescript/
 const DISPOSING = `import { type TestLog, startLog } from 'replicated-log/testing';
 
 async function append(): Promise<string> {
-  await using server: TestLog = await startLog({ env: { RETAIN_MESSAGES: 10 } });
+  await using server: TestLog = await startLog({ env: { RETAIN_MESSAGES: 10, RETAIN_MS: 0 } });
   console.log((await server.client.append('Hello')).seq);
   return server.url;
 }

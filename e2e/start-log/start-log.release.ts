@@ -58,7 +58,7 @@ describe('a test server with one node', () => {
     process.execArgv.push('--no-such-option');
     t.after(() => process.execArgv.pop());
     const server = await start(t, {
-      env: { RETAIN_MESSAGES: 7, LOG_LEVEL: 'error', LOG_FORMAT: 'pretty' },
+      env: { RETAIN_MESSAGES: 7, RETAIN_MS: 0, LOG_LEVEL: 'error', LOG_FORMAT: 'pretty' },
     });
     assert.equal((await fetch(`${server.url}/messages`)).status, 200);
     const health = await server.client.health();

@@ -140,7 +140,7 @@ describe('sealed entries after a SIGKILL', () => {
   it('count for RETAIN_BYTES, and are deleted with their indexes and keys', async (t) => {
     const { cluster, texts, segments } = await killedMaster(t);
     const retained = 600_000;
-    const master = await cluster.startRecovered({ RETAIN_BYTES: retained });
+    const master = await cluster.startRecovered({ RETAIN_BYTES: `${retained}B`, RETAIN_MS: 0 });
     await mustAppend(master, { message: 'new' });
     const [oldest] = segments as [SealedSegment];
     await waitFor('the oldest segment and its index to be deleted', () => {

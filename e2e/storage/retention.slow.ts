@@ -99,7 +99,7 @@ describe('RETAIN_MESSAGES', () => {
     await kill(s2);
     assert.equal((await bulkAppend(first, 2)).status, 200);
     await kill(first);
-    const master = await cluster.startRecovered({ RETAIN_MESSAGES: 5 });
+    const master = await cluster.startRecovered({ RETAIN_MESSAGES: 5, RETAIN_MS: 0 });
     await mustAppend(master, { message: 'c', w: 2 });
     const pending = bulkAppend(master, 'all');
     await untilHealth(master, { waiting: 1 });
@@ -115,7 +115,7 @@ describe('RETAIN_MESSAGES', () => {
     const cluster = processes.newDiskCluster(t);
     const s1 = await cluster.start('s1');
     const s2 = await cluster.start('s2');
-    const master = await cluster.startRecovered({ RETAIN_MESSAGES: 5 });
+    const master = await cluster.startRecovered({ RETAIN_MESSAGES: 5, RETAIN_MS: 0 });
     const headers = { 'idempotency-key': '"kept"' };
     await mustAppend(master, { messages: TEN, w: 'all' });
     await kill(s2);

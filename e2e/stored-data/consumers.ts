@@ -27,6 +27,7 @@ const UNSTORED = [
   'rateLimited',
   'oldestUnfinishedMs',
   'retentionUsed',
+  'retentionWaits',
 ];
 
 export interface StoredConsumers {

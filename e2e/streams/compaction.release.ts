@@ -72,7 +72,10 @@ describe('a gateway', () => {
   });
 
   it('warns about RETAIN_*, and writes a snapshot when the log is trimmed past the last one', async (t) => {
-    const { master } = await startCluster(t, { count: 1, master: { RETAIN_MESSAGES: 20 } });
+    const { master } = await startCluster(t, {
+      count: 1,
+      master: { RETAIN_MESSAGES: 20, RETAIN_MS: 0 },
+    });
     const gateway = await startGateway(t, [master]);
     const send = senderTo(gateway);
     await untilLogged(gateway, 'streams-retention-set');
@@ -102,7 +105,11 @@ describe('a gateway', () => {
     const text = 'x'.repeat(600 * KIB);
     await senderTo(gateway)('PUT', '/chat', text);
     await first.stop();
-    const mistaken = await processes.startMaster(t, [], { ...settings, RETAIN_BYTES: 10 * KIB });
+    const mistaken = await processes.startMaster(t, [], {
+      ...settings,
+      RETAIN_BYTES: '10KiB',
+      RETAIN_MS: 0,
+    });
     await untilLogged(gateway, 'streams-snapshot-trimmed');
     await mistaken.stop();
     const corrected = await processes.startMaster(t, [], settings);

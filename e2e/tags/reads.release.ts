@@ -113,7 +113,7 @@ describe('unless', () => {
 
   it('takes a Log-Position or a seq as `after`, and names why it cannot use one', async (t) => {
     const [master, other] = [
-      await startRecovered(t, [], { RETAIN_MESSAGES: 5 }),
+      await startRecovered(t, [], { RETAIN_MESSAGES: 5, RETAIN_MS: 0 }),
       await startRecovered(t, []),
     ];
     const positionOf = async (node: HasUrl) =>

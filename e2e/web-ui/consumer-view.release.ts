@@ -205,8 +205,15 @@ describe("a consumer's view", { skip, concurrency: 2 }, () => {
 
   browserTest('shows the badges in the list without the figures of a master', async (t) => {
     const { page, status } = await openMailer(t, 1);
-    const { readyLagMs, lastPullAgoMs, retrying, rateLimited, retentionUsed, ...copy } =
-      await status();
+    const {
+      readyLagMs,
+      lastPullAgoMs,
+      retrying,
+      rateLimited,
+      retentionUsed,
+      retentionWaits,
+      ...copy
+    } = await status();
     const idle = { ...copy, inFlight: 0, lagMs: 0, oldestUnfinishedMs: 0 };
     const late = { backlog: 9, lagMs: 47 * 60_000 };
     const facts = {

@@ -17,7 +17,7 @@ const FAILURE = { status: 500, headers: { [MOCKED]: 'true' }, body: '' };
 
 /** Opens a log that is at its limit. `advance` appends, and waits until as many are trimmed. */
 async function openFullLog(t: TestContext, retained: number, tolerated = /410/) {
-  const master = await startRecovered(t, [], { RETAIN_MESSAGES: retained });
+  const master = await startRecovered(t, [], { RETAIN_MESSAGES: retained, RETAIN_MS: 0 });
   let length = 0;
   const advance = async (count: number) => {
     const messages = Array.from({ length: count }, (_, i) => `m${length + i + 1}.`);

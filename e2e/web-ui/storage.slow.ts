@@ -14,7 +14,11 @@ const filler = (count: number) => ({ messages: Array(count).fill('x'.repeat(93))
 
 /** Starts a master whose consumer `hooks` has snoozed its only message. */
 async function startSnoozed(t: TestContext, holdRetention: boolean) {
-  const master = await startRecovered(t, [], { MAX_LOG_BYTES: '10KiB', RETAIN_MESSAGES: 20 });
+  const master = await startRecovered(t, [], {
+    MAX_LOG_BYTES: '10KiB',
+    RETAIN_MESSAGES: 20,
+    RETAIN_MS: 0,
+  });
   const url = `${master.url}/consumers/hooks`;
   await assertStatus('201 ok', put(url, { tags: ['job'], holdRetention }));
   await mustAppend(master, { message: 'job', tags: ['job'] });
@@ -27,15 +31,15 @@ async function startSnoozed(t: TestContext, holdRetention: boolean) {
 }
 
 describe('storage in the web UI', { skip, concurrency: 2 }, () => {
-  browserTest('marks a snoozed message that will be dropped', async (t) => {
+  browserTest('marks a snoozed message for which retention will wait', async (t) => {
     const master = await startSnoozed(t, false);
     await mustAppend(master, filler(12));
     const page = await open(t, master, PHONE);
-    await page.until('#consumer-alert', 'hooks will drop a message');
+    await page.until('#consumer-alert', 'hooks will hold the log');
     await page.click('#consumer-alert');
     await page.until('#consumer-figures', /Oldest unfinished\d.*6\d% of the retentionLagnone/);
-    await page.until('#consumer-warning', 'it will be dropped');
-    await page.until('[data-consumer="hooks"]', /will drop a message.*Oldest\d/);
+    await page.until('#consumer-warning', 'it will hold the log');
+    await page.until('[data-consumer="hooks"]', /will hold the log.*Oldest\d/);
   });
 
   browserTest(
@@ -50,7 +54,7 @@ describe('storage in the web UI', { skip, concurrency: 2 }, () => {
 
       await waitFor('a full log', async () => (await append(master, filler(1))).status === 507);
       await page.untilStatus('The log is full · writes unavailable');
-      await page.until('#mode-why', /of hooks hold the log.*these consumers/);
+      await page.until('#mode-why', /of hooks hold the log.*consumers delete hooks/);
       await page.untilHeader('master', 'not writable');
       await page.submit('x'.repeat(93));
       await page.until('#composer-note', 'Nothing was appended. The log is full');

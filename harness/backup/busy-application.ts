@@ -84,7 +84,13 @@ export class BusyApplication {
       runtime: LOCAL,
       disks: true,
       elections,
-      environment: () => ({ ...timeouts, DEFAULT_W: 'majority', RETAIN_BYTES, ...environment }),
+      environment: () => ({
+        ...timeouts,
+        DEFAULT_W: 'majority',
+        RETAIN_BYTES,
+        RETAIN_MS: 0,
+        ...environment,
+      }),
     }).addAll(ids);
     return new BusyApplication(t, cluster, await cluster.add('r', { isReadReplica: true }));
   }

@@ -15,9 +15,9 @@ export const METRIC_BUGS: FeatureBugs = {
     },
   },
   'src/lib/server/consumers/status/oldest-unfinished.ts': {
-    'metrics: the least used retention limit counts': {
-      text: 'Math.max(...shares)',
-      replacement: 'Math.min(...shares)',
+    'metrics: the age of a message does not count': {
+      text: "Math.max(atRisk, share('ms'))",
+      replacement: 'atRisk',
       guarantee: 'An alert fires before retention drops a job',
     },
     'metrics: a delivered message counts as finished': {

@@ -121,8 +121,8 @@ export const REPLAY_BUGS: Bugs = {
   },
   'server/consumers/retention/retention.ts': {
     'replays: retention moves a paused holder past the matches of its earlier filter': {
-      text: 'if (state.tagsAtPause === undefined) cursor.seek',
-      replacement: 'cursor.seek',
+      text: 'if (this.#state.tagsAtPause === undefined) this.#matches.cursor.seek',
+      replacement: 'this.#matches.cursor.seek',
       breaks: ['correction-loses-nothing'],
       test: [
         'server/consumers/reset/paused-filter.test.ts',

@@ -52,9 +52,14 @@ export const RETENTION_AGREEMENT_BUGS: Bugs = {
 export const CONSUMER_TRIM_BUGS: Bugs = {
   'server/consumers/retention/trim-gate.ts': {
     'trims: a consumer skips messages that another consumer holds': {
-      text: 'const start = Math.min(wanted, this.#replica.table.heldFrom);',
-      replacement: 'const start = wanted;',
+      text: 'Math.min(wanted, dropsBefore, this.#replica.table.heldFrom)',
+      replacement: 'Math.min(wanted, dropsBefore)',
       breaks: ['holds-are-kept'],
+    },
+    'trims: a limit by count or size drops unfinished messages': {
+      text: 'Math.min(wanted, dropsBefore, this.#replica.table.heldFrom)',
+      replacement: 'Math.min(wanted, this.#replica.table.heldFrom)',
+      breaks: ['limits-wait-for-consumers'],
     },
     'trims: a trim waits only until a majority has the progress in memory': {
       text: 'savedVersion: this.#feed.checkpoint()',
@@ -95,6 +100,17 @@ export const CONSUMER_TRIM_BUGS: Bugs = {
       test: [
         'server/core/recovery/held-messages.test.ts',
         'first fetches the held messages from a node that has them',
+      ],
+    },
+  },
+  'server/core/recovery/held-messages.ts': {
+    'trims: a consumer without holdRetention blocks an election': {
+      text: 'replica.table.heldFrom >= start',
+      replacement: 'replica.table.neededFrom >= start',
+      breaks: ['available-after-faults'],
+      test: [
+        'server/core/recovery/held-messages.test.ts',
+        'is elected if the consumer has no holdRetention',
       ],
     },
   },

@@ -106,7 +106,8 @@ export function checkConverged(world: World): void {
   const others = cluster.members.filter((one) => one !== machine).map(({ node }) => node.bootId);
   const isApplied = retentions.isOfMajority(machine.node, others);
   const retention = (isApplied && master?.config.retention) || KEEP_ALL;
-  const isWithin = retention.messages === 0 || length + 1 - log.start <= retention.messages;
+  const startByCount = Math.min(length + 1 - retention.messages, machine.replica.table.neededFrom);
+  const isWithin = retention.messages === 0 || log.start >= startByCount;
   must(
     'convergence',
     isWithin,

@@ -6,7 +6,7 @@ import { startElected } from '../../harness/support/nodes/local.ts';
 import { waitFor } from '../../harness/support/wait.ts';
 import { listSettingWarnings } from '../../src/lib/cli/setting-warnings.ts';
 
-const SHORT = { RETAIN_MESSAGES: 2 };
+const SHORT = { RETAIN_MESSAGES: 2, RETAIN_MS: 0 };
 
 it('an elected master suspends its retention, and reports that, until a majority has the same', async (t) => {
   const [members, master, mistaken, third] = await startElected(t);

@@ -60,7 +60,10 @@ async function setUp(t: TestContext, environment: Environment = {}) {
 
 describe('status and result', { concurrency: true }, () => {
   it('old jobs expire under a retention, and new ones get their result', async (t) => {
-    const { web, startCopies, load, awaitStatus } = await setUp(t, { RETAIN_MESSAGES: 30 });
+    const { web, startCopies, load, awaitStatus } = await setUp(t, {
+      RETAIN_MESSAGES: 30,
+      RETAIN_MS: 0,
+    });
     await web.upload('d1', 3, 'bulk');
     assert.equal(await web.upload('d1', 3, 'bulk'), null);
     assert.equal((await load('d1'))?.status, 'queued');

@@ -151,7 +151,7 @@ export const SCENARIOS: readonly Scenario[] = [
   {
     name: 'appends its results to a log that its hold has filled',
     except: NO_RESULTS,
-    master: { RETAIN_MESSAGES: '1', MAX_LOG_BYTES: '4000' },
+    master: { RETAIN_MESSAGES: '1', RETAIN_MS: '0', MAX_LOG_BYTES: '4000' },
     settings: { tags: [JOB_TAG], holdRetention: true },
     messages: [],
     async run(f) {

@@ -65,6 +65,8 @@ export const INVARIANTS = {
   'trim-only-committed': 'only committed entries are trimmed, and the log start never moves back',
   'retention-needs-majority':
     'an elected master applies its retention only if a majority of the members has the same',
+  'limits-wait-for-consumers':
+    'a master skips an unfinished message only for its age or for a trim, never for a limit by count or size',
   'tail-matches-log': 'a live tail matches the log of its node, or receives a reset',
   'filter-is-exact': 'at every node, a filtered read equals the filtered full read',
   'condition-holds':

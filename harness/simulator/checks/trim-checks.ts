@@ -37,6 +37,8 @@ export class TrimChecks implements Observer {
   readonly #terms = new WeakMap<Node, { readonly master: Master; readonly ballot: Prepare }>();
   /** By `#nameHistory`. */
   readonly #histories = new Map<string, History>();
+  /** The largest start that a client has requested, or that any node has had. */
+  #decidedStart = 1;
 
   constructor(world: World) {
     this.#world = world;
@@ -67,9 +69,24 @@ export class TrimChecks implements Observer {
     return isOwn ? term.master : undefined;
   }
 
-  afterEvent({ id, node, replica }: Machine): void {
-    const master = this.#trackMaster(node);
-    if (master === undefined) return;
+  trimRequested(start: number): void {
+    this.#decidedStart = Math.max(this.#decidedStart, start);
+  }
+
+  logged(_: Machine, event: string): void {
+    if (event === 'consumer-holds-log') this.#world.reached(event);
+  }
+
+  afterEvent(machine: Machine): void {
+    const master = this.#trackMaster(machine.node);
+    if (master !== undefined) this.#checkSkips(machine, master);
+    this.trimRequested(machine.replica.trimmedStart);
+  }
+
+  #checkSkips({ id, replica, clock }: Machine, master: Master): void {
+    const { ms = 0 } = master.config.retention ?? {};
+    const startByAge = ms === 0 ? 1 : replica.ages.estimateLength(clock - ms) + 1;
+    const dropsBefore = Math.max(this.#decidedStart, startByAge);
     const states = [...getTable(master).consumers.values()];
     const start = replica.trimmedStart;
     const holders = states.filter(({ settings }) => settings.holdRetention);
@@ -82,6 +99,11 @@ export class TrimChecks implements Observer {
         const isAllowed = skipped - before.skipped <= Math.max(0, heldFrom - before.floor);
         const message = `${id}: ${state.id} skips from seq ${before.floor} past the hold at ${heldFrom}`;
         must('holds-are-kept', isAllowed, message);
+        must(
+          'limits-wait-for-consumers',
+          skipped - before.skipped <= Math.max(0, dropsBefore - before.floor),
+          `${id}: ${state.id} skips from seq ${before.floor}, although age and trims end before ${dropsBefore}`,
+        );
         if (start > before.start) history.trimmedTo = Math.max(history.trimmedTo, start);
       }
       history.skipped = Math.max(history.skipped, skipped);

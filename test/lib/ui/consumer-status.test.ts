@@ -45,8 +45,8 @@ describe("the badges from a master's status", () => {
     ['if a limited consumer is paused', { ...LATE, rateLimited: true, paused: true }, ['paused']],
     ['just below half of the retention', { backlog: 55, retentionUsed: 0.499 }, ['waiting']],
     ['at half of the retention', { dead: 1, retentionUsed: 0.5 }, ['will drop a message', '1 dead letter']],
-    ['before a hold begins', { retentionUsed: 0.99, holdRetention: true }, ['will hold the log']],
-    ['during a hold', { retentionUsed: 1, holdRetention: true }, ['holds the log']],
+    ['before a hold begins', { retentionUsed: 0.99, retentionWaits: true }, ['will hold the log']],
+    ['during a hold', { retentionUsed: 1, retentionWaits: true }, ['holds the log']],
   ]);
 });
 
@@ -62,7 +62,7 @@ describe('the warning about retention', () => {
   const table: [figures: Figures, expected: RegExp][] = [
     [{ retentionUsed: 0.999 }, /used 99% .* dropped at 100%/],
     [{ retentionUsed: 2 }, /used 200% .* dropped by the next trim/],
-    [{ retentionUsed: 0.57, holdRetention: true }, /used 57% .* will hold the log/],
+    [{ retentionUsed: 0.57, retentionWaits: true }, /used 57% .* will hold the log/],
   ];
   for (const [figures, expected] of table)
     it(`matches ${expected}`, () => {

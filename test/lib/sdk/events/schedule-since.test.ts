@@ -61,15 +61,19 @@ it('appends a missed tick whose predecessor has expired, without a warning', asy
 });
 
 it('gives no warning at a start if a count limit explains the trim', async (t) => {
-  const { log, startAt, trimUntil, warnings } = await setUp(t, { RETAIN_MESSAGES: 5 });
+  const { log, startAt, trimUntil, warnings } = await setUp(t, {
+    RETAIN_MESSAGES: 5,
+    RETAIN_MS: 0,
+  });
   await trimUntil(timeAt('04:31'));
   startAt('05:01');
   assert.deepEqual([await waitForTick(log, timeAt('05:00')), warnings], [[timeAt('05:00')], []]);
 });
 
-for (const limit of ['RETAIN_MESSAGES', 'RETAIN_BYTES'])
+for (const [limit, value] of Object.entries({ RETAIN_MESSAGES: 5000, RETAIN_BYTES: '5KB' }))
   it(`appends a missed tick if ${limit} keeps less than two minutes`, async (t) => {
-    const { log, setClock, startAt, trimUntil, warnings } = await setUp(t, { [limit]: 5000 });
+    const env = { [limit]: value, RETAIN_MS: 0 };
+    const { log, setClock, startAt, trimUntil, warnings } = await setUp(t, env);
     await trimUntil('2020-01-01T04:59:30Z');
     await startAt('05:00').settle();
     setClock(timeAt('06:00'));
@@ -182,7 +186,7 @@ it('warns when it skips a tick that is younger than the retention', async (t) =>
   assert.match(warnings.join(), /to 2020-01-01T05:00:00.000Z are skipped/);
 });
 
-for (const env of [{ RETAIN_MS: HOUR_MS / 2 }, { RETAIN_BYTES: 1000 }, {}]) {
+for (const env of [{ RETAIN_MS: HOUR_MS / 2 }, { RETAIN_BYTES: '1000B', RETAIN_MS: 0 }, {}]) {
   it(`warns and continues in a wholly trimmed log with ${JSON.stringify(env)}`, async (t) => {
     const { log, setClock, startAt, warnings } = await setUp(t, env as Record<string, number>);
     await log.trim((await log.append('trimmed')).seq + 1);

@@ -30,7 +30,7 @@ describe('Master: waiting for an existing entry', () => {
 
 describe('Master: a rejected append', () => {
   const note =
-    'raise MAX_LOG_BYTES; or trim the log or set RETAIN_BYTES, RETAIN_MESSAGES or RETAIN_MS ' +
+    'raise MAX_LOG_BYTES; or trim the log or set RETAIN_MS, alone or with RETAIN_BYTES or RETAIN_MESSAGES, ' +
     'if the log has only jobs (decisions and read models need every event). ' +
     'If consumers have a backlog, raise the limit first and let them catch up, because a trim drops the unfinished messages of those without a hold';
   const full = (limit: number) => ({

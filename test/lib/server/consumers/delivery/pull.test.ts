@@ -5,7 +5,7 @@ import {
   type RequestHarness,
   type TestPull,
 } from '../../../../../harness/server/consumers/request-harness.ts';
-import { OPEN_MAX } from '../../../../../src/lib/protocol/consumers/limits.ts';
+import { DEAD_MAX, OPEN_MAX } from '../../../../../src/lib/protocol/consumers/limits.ts';
 import { runCommand } from '../../../../../src/lib/server/consumers/access.ts';
 import { deleteConsumer } from '../../../../../src/lib/server/consumers/commands.ts';
 import type { Consumer } from '../../../../../src/lib/server/consumers/consumer.ts';
@@ -47,6 +47,13 @@ describe('a pull', () => {
       ids = harness.take({ max: 10_000, snooze: ids.map((id) => ({ id, retryMs: 60_000 })) });
     harness.begin({ max: 0 }).confirm();
     harness.replicate().ended({ ...NOTHING, warning: explainStop(0, OPEN_MAX, 0) });
+  });
+
+  it('reports a stop at the limit of dead letters without a warning', () => {
+    const harness = consuming(DEAD_MAX, { maxInFlight: DEAD_MAX, maxAttempts: 1 });
+    const nack = harness.take({ max: DEAD_MAX }).map((id) => ({ id, error: '', retryMs: null }));
+    harness.begin({ max: 0, nack }).confirm();
+    harness.replicate().ended({ ...NOTHING, isStopped: true });
   });
 
   it('waits for a majority even if its settlement changes nothing', () => {

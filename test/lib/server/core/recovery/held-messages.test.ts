@@ -55,7 +55,7 @@ describe('a candidate that has trimmed held messages', () => {
 
   const exceptions: [when: string, table: TableSnapshot, other: Partial<HeartbeatResponse>][] = [
     ['the hold begins at its start', tableAt(3), {}],
-    ['the consumer holds nothing', tableAt(1, false), {}],
+    ['the consumer has no holdRetention', tableAt(1, false), {}],
     ['the voter has trimmed them too', tableAt(1), { start: 3 }],
     ["the voter's log would restart after them", tableAt(1), { length: 1 }],
   ];

@@ -54,8 +54,8 @@ const OF_MASTERS: Case<ReturnType<typeof master>>[] = [
   [{ MAX_MESSAGE_BYTES: '9' }, ({ messageBytesMax }) => messageBytesMax, 9, 1_048_576],
   [{ MAX_LOG_BYTES: '10' }, ({ core }) => core.logBytesMax, 10, 0],
   [{ MAX_WAITING: '11' }, ({ core }) => core.waitingMax, 11, 10_000],
-  [{ RETAIN_MESSAGES: '12' }, ({ core }) => core.retention?.messages, 12, 0],
-  [{ RETAIN_BYTES: '13' }, ({ core }) => core.retention?.bytes, 13, 0],
+  [{ RETAIN_MESSAGES: '12', RETAIN_MS: '0' }, ({ core }) => core.retention?.messages, 12, 0],
+  [{ RETAIN_BYTES: '13B', RETAIN_MS: '0' }, ({ core }) => core.retention?.bytes, 13, 0],
   [{ RETAIN_MS: '14ms' }, ({ core }) => core.retention?.ms, 14, 0],
 ];
 
@@ -239,6 +239,27 @@ describe('configuration edge cases', () => {
       const expected = isValid ? /^$/ : /^RETAIN_MS must have a unit .* write \d+d for days/;
       assert.match(problemsOf(readMasterConfig, { RETAIN_MS }).join(), expected);
       assert.match(problemsOf(readMemberConfig, member).join(), expected);
+    });
+  }
+
+  const NEEDS_AGE = (name: string) =>
+    new RegExp(`^${name} needs RETAIN_MS.*RETAIN_MS=7d.*RETAIN_MS=0 `);
+  const NEEDS_UNIT =
+    /^RETAIN_BYTES must have a unit .* write \d+GB for gigabytes, or \d+B for bytes/;
+  for (const [env, expected] of [
+    [{ RETAIN_MESSAGES: '1000' }, NEEDS_AGE('RETAIN_MESSAGES')],
+    [{ RETAIN_BYTES: '1GB', RETAIN_MS: '' }, NEEDS_AGE('RETAIN_BYTES')],
+    [{ RETAIN_MESSAGES: '1000', RETAIN_MS: '0' }, null],
+    [{ RETAIN_MESSAGES: '0', RETAIN_BYTES: '0' }, null],
+    [{ RETAIN_BYTES: '10', RETAIN_MS: '1d' }, NEEDS_UNIT],
+    [{ RETAIN_BYTES: '"1048575"', RETAIN_MS: '1d' }, NEEDS_UNIT],
+    [{ RETAIN_BYTES: '1048576', RETAIN_MS: '1d' }, null],
+    [{ RETAIN_BYTES: '10B', RETAIN_MS: '1d' }, null],
+  ] as const) {
+    it(`${expected ? 'rejects' : 'accepts'} ${JSON.stringify(env)} on a master and on a member`, () => {
+      const member = { MEMBERS: 'a=http://a:81', NODE_ID: 'a', DATA_DIR: '/data', ...env };
+      assert.match(problemsOf(readMasterConfig, env).join(), expected ?? /^$/);
+      assert.match(problemsOf(readMemberConfig, member).join(), expected ?? /^$/);
     });
   }
 

@@ -145,7 +145,7 @@ describe('the metrics use', () => {
     },
     async (t, expect) => {
       const advance = mockClocks(t);
-      const master = await startRecovered(t, [], { RETAIN_MESSAGES: 100 });
+      const master = await startRecovered(t, [], { RETAIN_MESSAGES: 100, RETAIN_MS: 0 });
       const measure = startStopwatch();
       const mailer = await new ConsumerAt(master).create();
       await mustAppend(master, { messages: Array(26).fill('job') });

@@ -1,6 +1,7 @@
 /** A node under a container's memory limit. No test reads the machine's own limit. */
 
 import assert from 'node:assert/strict';
+import { totalmem } from 'node:os';
 import { describe, it, type TestContext } from 'node:test';
 import { waitFor } from '../../../../../harness/support/wait.ts';
 import { ConsumerReplica } from '../../../../../src/lib/server/consumers/table/replica.ts';
@@ -120,11 +121,21 @@ describe('MAX_LOG_BYTES under a memory limit', () => {
       assert.equal(logBytesOf({ MAX_LOG_BYTES: String(bytes) }), bytes);
   });
 
+  it('is derived from a quarter of the machine if a consumer can suspend the retention', () => {
+    const expected = logBytesWithin(totalmem() / 4);
+    assert.equal(logBytesOf({ RETAIN_MESSAGES: '10', RETAIN_MS: '0' }, null), expected);
+    assert.equal(logBytesOf({ RETAIN_BYTES: '1MB', RETAIN_MS: '1d' }, null), expected);
+    assert.equal(logBytesOf({ RETAIN_MS: '1d' }, null), 0);
+  });
+
   it('leaves room for RETAIN_BYTES, and a third more', () => {
-    assert.equal(logBytesOf({ RETAIN_BYTES: '30MiB' }), 40 * MIB);
-    assert.equal(logBytesOf({ RETAIN_BYTES: '12MiB' }), 16 * MIB);
-    assert.equal(logBytesOf({ RETAIN_BYTES: '1GiB', RETAIN_MESSAGES: '10' }), 16 * MIB);
-    assert.equal(logBytesOf({ RETAIN_BYTES: '30MiB', MAX_LOG_BYTES: '1MiB' }), MIB);
+    assert.equal(logBytesOf({ RETAIN_BYTES: '30MiB', RETAIN_MS: '0' }), 40 * MIB);
+    assert.equal(logBytesOf({ RETAIN_BYTES: '12MiB', RETAIN_MS: '0' }), 16 * MIB);
+    assert.equal(
+      logBytesOf({ RETAIN_BYTES: '1GiB', RETAIN_MS: '0', RETAIN_MESSAGES: '10' }),
+      16 * MIB,
+    );
+    assert.equal(logBytesOf({ RETAIN_BYTES: '30MiB', RETAIN_MS: '0', MAX_LOG_BYTES: '1MiB' }), MIB);
   });
 
   it('gives way to retention up to the memory that docs/operate/capacity.md states, unless it is set', () => {
@@ -133,17 +144,23 @@ describe('MAX_LOG_BYTES under a memory limit', () => {
     const sizes = [64, 128, 256, 1024].map((limit) => Math.floor(Number(memoryOf(limit)) / MIB));
     assert.deepEqual(sizes, [8, 40, 160, 880]);
     assert.equal(memoryOf(128, { MAX_LOG_BYTES: '1GiB' }), undefined);
-    assert.equal(logBytesOf({ RETAIN_BYTES: '1GiB' }), 40 * MIB);
+    assert.equal(logBytesOf({ RETAIN_BYTES: '1GiB', RETAIN_MS: '0' }), 40 * MIB);
   });
 
   it('warns at startup of retention that cannot take effect', () => {
     const cases: [env: Record<string, string>, expected: RegExp][] = [
-      [{ RETAIN_BYTES: '200MB' }, /^$/],
-      [{ RETAIN_BYTES: '400MB' }, /retention-exceeds-limit.*out of memory before RETAIN_BYTES/],
-      [{ RETAIN_BYTES: '400MB', MAX_LOG_BYTES: '0' }, /^$/],
-      [{ RETAIN_BYTES: '1MB', MAX_LOG_BYTES: '2MB' }, /^$/],
-      [{ RETAIN_BYTES: '2MB', MAX_LOG_BYTES: '2MB' }, /full before RETAIN_BYTES/],
-      [{ RETAIN_MESSAGES: '1000', MAX_LOG_BYTES: '5KB' }, /full before RETAIN_MESSAGES/],
+      [{ RETAIN_BYTES: '200MB', RETAIN_MS: '0' }, /^$/],
+      [
+        { RETAIN_BYTES: '400MB', RETAIN_MS: '0' },
+        /retention-exceeds-limit.*out of memory before RETAIN_BYTES/,
+      ],
+      [{ RETAIN_BYTES: '400MB', RETAIN_MS: '0', MAX_LOG_BYTES: '0' }, /^$/],
+      [{ RETAIN_BYTES: '1MB', RETAIN_MS: '0', MAX_LOG_BYTES: '2MB' }, /^$/],
+      [{ RETAIN_BYTES: '2MB', RETAIN_MS: '0', MAX_LOG_BYTES: '2MB' }, /full before RETAIN_BYTES/],
+      [
+        { RETAIN_MESSAGES: '1000', RETAIN_MS: '0', MAX_LOG_BYTES: '5KB' },
+        /full before RETAIN_MESSAGES/,
+      ],
     ];
     for (const [env, expected] of cases) {
       const lines: string[] = [];
