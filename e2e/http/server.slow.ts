@@ -196,7 +196,13 @@ describe('the server', () => {
     for (let i = 0; i < 20; i += 1)
       log.append(packMessages(['x'.repeat(1_000_000)]), { epoch: 1, writer: '' });
     const core = { log, length: log.length, committed: 0, logId: 'L', logEpoch: 1 };
-    const port = { core, now: () => 0, awaitVisible: () => null, cancelRead: () => {} };
+    const port = {
+      core,
+      staleness: () => null,
+      now: () => 0,
+      awaitVisible: () => null,
+      cancelRead: () => {},
+    };
     const { server, open, count } = await serve(t, [listRoute(port as unknown as NodePort), NEVER]);
     const sockets: Socket[] = [];
     server.on('request', ({ socket }) => sockets.push(socket));

@@ -99,6 +99,7 @@ async function serveViews(t: TestContext, count: number) {
         return views[index] as LogView;
       },
       now: () => 0,
+      staleness: () => null,
     } as unknown as NodePort;
     urls.push(await serve(t, [listRoute(port)]));
   }

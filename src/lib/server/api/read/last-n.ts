@@ -27,7 +27,7 @@ const INCOMPLETE_HEADERS_WAIT_MS = 1000;
 const COMMIT_WAIT_MS = 1000;
 
 /** After this long without a heartbeat or a frame, a node stops waiting for a master, in ms. */
-const MASTER_SILENCE_MS = 3000;
+export const MASTER_SILENCE_MS = 3000;
 
 type Interruption = ReadEnd | 'gone';
 

@@ -93,7 +93,7 @@ async function serveLog(t: TestContext, batches: readonly Batch[], hasDisk = tru
   assert.equal(log.coldLength, hasDisk ? log.length - 1 : 0);
   const { length } = log;
   const core = { log, length, committed: length, logId: 'L', logEpoch: 1, activeMaster: null };
-  const port = { core, now: () => 0 } as unknown as NodePort;
+  const port = { core, staleness: () => null, now: () => 0 } as unknown as NodePort;
   const routes = [
     listRoute(port),
     route('GET', '/messages/{}', 'client', JSON_ONLY, (context) =>

@@ -94,6 +94,7 @@ describe('GET /messages as events', () => {
     const port = {
       core,
       now: () => clock,
+      staleness: () => null,
       awaitVisible: (seq: number, deadline: number, onEnd: (end: ReadEnd) => void) => {
         if (waits.push(deadline) === 4) return null;
         setImmediate(() => {
