@@ -3,9 +3,11 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { build } from 'esbuild';
+import { messages, setFaults } from '../../harness/support/http/client.ts';
 import { processes } from '../../harness/support/nodes/processes.ts';
 import { waitFor } from '../../harness/support/wait.ts';
 import { browserTest, open, skip } from '../../harness/ui/browser/browser.ts';
+import { AFTER_KEY } from '../../src/lib/protocol/appends/bulk-request.ts';
 import { startByPath } from './proxy.ts';
 
 /** The web app's script. It deletes `randomUUID`, which is unavailable without HTTPS. */
@@ -26,11 +28,17 @@ document.title = JSON.stringify({ acked: acked.length, seen, read: read.length, 
 at('nobody').append('Hello');
 `;
 
+/** Defines `append(url, text, waitMs)`. Its calls do not wait for each other. */
+const APPENDER = `import { ReplicatedLogClient } from './client.ts';
+let log;
+globalThis.append = (url, text, waitMs) => (log ??= new ReplicatedLogClient({ nodes: [url] })).append(text, { w: 2, waitMs });
+`;
+
 /** Bundles the script. Fails if it imports a module that browsers do not have. */
-async function bundled(): Promise<string> {
+async function bundled(contents = PROGRAM): Promise<string> {
   const src = join(import.meta.dirname, '../../src');
   const { outputFiles } = await build({
-    stdin: { contents: PROGRAM, resolveDir: src },
+    stdin: { contents, resolveDir: src },
     bundle: true,
     platform: 'browser',
     format: 'esm',
@@ -45,7 +53,39 @@ describe('the client in a browser', () => {
     assert.doesNotMatch(await bundled(), /(?:from|import|require)[ (]*["']node:/);
   });
 
+  describe('at another origin', { skip }, () => {
+    browserTest("sends Log-After-Key, which the nodes' CORS allows", async (t) => {
+      const { master, s1 } = await processes.startCluster(t, { count: 1 });
+      await setFaults(s1, { errorRate: 1 });
+      // The master allows the origin of its secondary. Unlike the web UI, this page has no CSP.
+      const page = await open(t, { url: `${s1.url}/livez` }, { tolerated: /favicon/ });
+      await page.evaluate(await bundled(APPENDER));
+      const ordered = page.waitForResponse((response) => AFTER_KEY in response.request().headers());
+      for (const text of ['a', 'b']) {
+        await page.evaluate(`void append('${master.url}', '${text}')`);
+        await waitFor(text, async () => (await messages(master)).includes(text));
+      }
+      await setFaults(s1, { errorRate: 0 });
+      assert((await ordered).ok());
+    });
+  });
+
   describe('behind a proxy', { skip }, () => {
+    browserTest('keeps call order after an unnoticed failover', async (t) => {
+      const start = () => processes.startCluster(t, { count: 1 });
+      const [before, after] = await Promise.all([start(), start()]);
+      await setFaults(before.s1, { errorRate: 1 });
+      const nodes = { log: before.master };
+      const { url } = await startByPath(t, nodes, '<!doctype html><link rel="icon" href="data:,">');
+      const page = await open(t, { url }, { tolerated: /Failed to load resource|keeps retrying/ });
+      await page.evaluate(await bundled(APPENDER));
+      await page.evaluate(`void append('${url}/log', 'a')`);
+      await page.evaluate(`append('${url}/log', 'placed', 0)`);
+      nodes.log = after.master;
+      await page.evaluate(`append('${url}/log', 'b')`);
+      assert.deepEqual(await messages(after.master), ['a', 'b']);
+    });
+
     browserTest('appends, reads, tails, and warns about an unreachable node', async (t) => {
       const { master, s1 } = await processes.startCluster(t);
       const html = `<!doctype html><link rel="icon" href="data:,"><script type="module">${await bundled()}</script>`;
