@@ -45,6 +45,26 @@ describe('replicated-log consume', { concurrency: 2 }, () => {
     );
   });
 
+  it('reports each kept setting that it omits once, with the flag that ends it', async (t) => {
+    const { client, run } = await start(t);
+    const slow = { delayMs: 5_400_000, retryMs: 60_000, maxPerMinute: 6, maxPerKeyPerMinute: 2 };
+    await client.createConsumer('jobs', { orderBy: 'k:', ...slow });
+    const worker = run('consume', 'jobs', '--order-by', 'k:', '--', 'cat');
+    await waitFor('the last warning', () => worker.errors.includes('per-key-per-minute 2'));
+    assert.deepEqual(
+      worker.errors
+        .replace(/^.*jobs: |, because.*omits/gm, '')
+        .trim()
+        .split('\n'),
+      [
+        'each message is delivered 1h30m after its append; pass --delay 0s to end that, or --delay 1h30m to confirm it',
+        'a message is first retried 1m after its failure; pass --retry-delay 1s to end that, or --retry-delay 1m to confirm it',
+        'deliveries are limited to 6 per minute; pass --max-per-minute 0 to end that, or --max-per-minute 6 to confirm it',
+        'deliveries are limited to 2 per key and minute; pass --max-per-key-per-minute 0 to end that, or --max-per-key-per-minute 2 to confirm it',
+      ],
+    );
+  });
+
   it('lets the running command finish after Ctrl-C, and interrupts it after the second', async (t) => {
     const { client, run, counts } = await start(t);
     await client.append(['a', 'b']);

@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { python, skip } from '../../harness/python/support.ts';
-import { fakeNode } from '../../harness/sdk/client/support.ts';
+import { clientOf, fakeNode } from '../../harness/sdk/client/support.ts';
 import { startRecovered } from '../../harness/support/nodes/local.ts';
+import { DEFAULT_SETTINGS } from '../../src/lib/protocol/consumers/settings.ts';
 
 /** Collects the records in `records`. */
 const PRELUDE = `
@@ -33,6 +34,23 @@ for one in records:
       assert.equal(await python(t, [await startRecovered(t, [])], program).succeeded(), expected);
     });
   }
+
+  it('gets one warning for each kept setting that the workers omit, with the value that ends it', async (t) => {
+    const master = await startRecovered(t, []);
+    const slow = { delayMs: 1, retryMs: 60_000, maxPerMinute: 6000, maxPerKeyPerMinute: 3000 };
+    await clientOf([master]).createConsumer('jobs', { orderBy: 'k:', ...slow });
+    const program = `${PRELUDE}
+for settings in {"delayMs": None}, ${JSON.stringify(slow)}:
+    stop.clear()
+    log.append("job")
+    log.consume("jobs", lambda entry: stop.set(), stop=stop, orderBy="k:", concurrency=2, **settings)
+for one in records: print(one.getMessage().split("; ")[1])`;
+    const expected = Object.entries(slow).map(
+      ([name, value]) =>
+        `pass ${name}=${DEFAULT_SETTINGS[name as keyof typeof slow]} to end that, or ${name}=${value} to confirm it\n`,
+    );
+    assert.equal(await python(t, [master], program).succeeded(), expected.join(''));
+  });
 
   it('gets one record for an outage that four threads meet', async (t) => {
     const program = `${PRELUDE}

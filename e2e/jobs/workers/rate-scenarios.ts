@@ -21,12 +21,15 @@ export const RATE_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
-    name: 'keeps the rate limits that it omits, without a warning',
+    name: 'keeps the rate limits that it omits, and reports each once',
     settings: { orderBy: 'tenant:' },
     messages: ['succeed'],
     async run(f) {
       await f.client.createConsumer(JOBS, { ...KEY_LIMIT, maxPerMinute: 60 });
-      assert.equal(await f.drain(), '');
+      assert.deepEqual((await f.drain()).match(/limited to \d+/g), [
+        'limited to 60',
+        'limited to 1',
+      ]);
       await f.waitForStatus({ ...KEY_LIMIT, maxPerMinute: 60 });
     },
   },

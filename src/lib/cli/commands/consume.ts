@@ -94,7 +94,7 @@ ${TOKEN_NOTE}`,
     supportNohup();
     // Fails fast if no node responds at startup. After that, the worker retries without limit.
     await client.health();
-    void reportDelay(client, name, options, report);
+    reportDelay(options, report);
     const runner = new Runner(name, [program, ...args]);
     handleStopSignals({
       stop: (signal) => runner.stop(signal),
@@ -165,9 +165,11 @@ function createReport(call: Call, name: string): Report {
 function nameFlags(text: string): string {
   return text
     .replace('holdRetention', '--hold-retention')
-    .replace('set delayMs to confirm it, or to 0', 'pass --delay to confirm it, or --delay 0')
-    .replaceAll('maxPerMinute', '--max-per-minute')
-    .replaceAll('maxPerKeyPerMinute', '--max-per-key-per-minute')
+    .replace(/(\d+) ms(?= after its )/, (_, ms) => formatDuration(Number(ms)))
+    .replace(/delayMs: (\d+)/g, (_, ms) => `--delay ${formatDuration(Number(ms))}`)
+    .replace(/retryMs: (\d+)/g, (_, ms) => `--retry-delay ${formatDuration(Number(ms))}`)
+    .replace(/maxPerMinute:?/g, '--max-per-minute')
+    .replace(/maxPerKeyPerMinute:?/g, '--max-per-key-per-minute')
     .replace('handlerTimeoutMs', '--handler-timeout');
 }
 
@@ -185,13 +187,7 @@ function createCallbacks(report: Report, isOrdered: boolean): ConsumeOptions {
 }
 
 /** A delay makes a worker look idle, and may be a mistake: `--delay 1800000` is in seconds. */
-async function reportDelay(
-  client: ReplicatedLogClient,
-  name: string,
-  options: ConsumeOptions,
-  report: Report,
-): Promise<void> {
-  const delayMs = options.delayMs ?? (await client.consumer(name).catch(() => null))?.delayMs;
+function reportDelay({ delayMs }: ConsumeOptions, report: Report): void {
   if (delayMs)
     report(`each message is delivered ${formatDuration(delayMs)} after its append`, { delayMs });
 }
