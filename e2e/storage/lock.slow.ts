@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
+import { Socket } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { describe, it, type TestContext } from 'node:test';
@@ -39,6 +40,19 @@ function locks(path: string): string[] {
 }
 
 describe('the directory lock', () => {
+  it("fails with exit code 73 and names the permission if it cannot probe another user's lock", async (t) => {
+    const path = newDirectory(t);
+    const name = 'lock-0123456789abcdef.sock';
+    fs.writeFileSync(join(path, name), '');
+    // A file mode would not stop root.
+    t.mock.method(Socket.prototype, 'connect', function (this: Socket) {
+      return this.destroy(Object.assign(new Error('denied'), { code: 'EACCES' }));
+    });
+    const { exitCode, message } = await openError(path);
+    assert.match(message, /\.sock: cannot check .* lock: EACCES; .* read and write DATA_DIR/);
+    assert.deepEqual([exitCode, locks(path)], [73, [name]]);
+  });
+
   it('fails with exit code 75 while another process holds it, even a suspended one', async (t) => {
     const path = newDirectory(t);
     const { storage } = await open(path);
