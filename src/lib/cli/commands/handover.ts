@@ -1,10 +1,12 @@
 /** `replicated-log handover`: transfers leadership to another member. */
+
 import { NoAnswerError, ProblemError } from '../../../client.ts';
 import { rejectPassword } from '../argument-checks.ts';
 import { createClient, envVar, NODES, THRESHOLDS } from '../cluster.ts';
 import type { Command } from '../command.ts';
 import { CommandError, EXIT, note, UsageError } from '../errors.ts';
 import { printResult } from '../output.ts';
+import { explainUnauthorized } from '../unauthorized.ts';
 
 export const handover: Command = {
   name: 'handover',
@@ -36,7 +38,7 @@ CLUSTER_TOKEN is sent to the master, if it is set.`,
 };
 
 /**
- * Adds the node list to a failed master discovery, and explains a 404. Returns other errors
+ * Adds the node list to a failed master discovery, and explains a 401 or a 404. Returns other errors
  * unchanged.
  */
 function explainError(error: unknown, nodes: readonly string[]): unknown {
@@ -44,6 +46,6 @@ function explainError(error: unknown, nodes: readonly string[]): unknown {
     return new CommandError(`${error.message}; tried: ${nodes.join(', ')}`, EXIT.unavailable);
   }
   const isFixedMaster = error instanceof ProblemError && error.problem === 'not-found';
-  if (!isFixedMaster) return error;
+  if (!isFixedMaster) return explainUnauthorized(error, 'CLUSTER_TOKEN', ['CLUSTER_TOKEN']);
   return new CommandError('the master of this cluster is fixed: MEMBERS is not set', EXIT.rejected);
 }

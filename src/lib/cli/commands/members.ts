@@ -1,4 +1,5 @@
 /** `replicated-log members`: lists the members and read replicas, and changes the membership. */
+
 import type { ListedMember, MemberList, Retry } from '../../../client.ts';
 import { rejectPassword } from '../argument-checks.ts';
 import { fetchHealth } from '../await-health.ts';
@@ -8,6 +9,7 @@ import type { Call, Command } from '../command.ts';
 import { CommandError, EXIT, note, UsageError } from '../errors.ts';
 import { printResult } from '../output.ts';
 import { table } from '../table.ts';
+import { explainUnauthorized } from '../unauthorized.ts';
 
 export const members: Command = {
   name: 'members',
@@ -59,7 +61,11 @@ async function change(call: Call, id: string, isMember: boolean): Promise<boolea
   };
   const client = createClient(call, { onRetry });
   const options = { waitMs, clusterToken: envVar('CLUSTER_TOKEN') };
-  const changed = await client[isMember ? 'addMember' : 'removeMember'](id, options);
+  const changed = await client[isMember ? 'addMember' : 'removeMember'](id, options).catch(
+    (error) => {
+      throw explainUnauthorized(error, 'CLUSTER_TOKEN', ['CLUSTER_TOKEN']);
+    },
+  );
   return changed.status === 'acknowledged';
 }
 
