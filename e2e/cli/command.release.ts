@@ -257,7 +257,10 @@ describe('the command', () => {
       );
       const { code, output } = await runCommand(suite, [nowhere], ['health']).ended;
       assert.equal(code, 69);
-      assert.match(output, /^NODE +ROLE .*\n- +- +no answer .*\nno-master: no appends/);
+      assert.match(
+        output,
+        /^NODE +ROLE .*\n- +- +no answer .*\nwarning: .* connection refused.*\nno-master: no appends/,
+      );
     });
 
     await suite.test('accepts quotes, spaces, paths and CR in REPLICATED_LOG_NODES', async () => {

@@ -22,14 +22,16 @@ export const health: Command = {
     ...NODES,
   },
   notes: `STATUS of a secondary or read replica is its status according to the master. LAG is how many messages it is behind.
-Warnings name a log or disk that is four fifths full, each consumer whose oldest unfinished message has used half of the retention, the nodes whose retention, size limits, DEFAULT_W or tokens differ from the master's, TLS errors, injected partitions, and a log whose time is ahead of the master's clock. ${TOKEN_NOTE}
+Warnings name a log or disk that is four fifths full, each consumer whose oldest unfinished message has used half of the retention, the nodes whose retention, size limits, DEFAULT_W or tokens differ from the master's, why a node does not respond, injected partitions, and a log whose time is ahead of the master's clock. ${TOKEN_NOTE}
 The exit code is 0 if the cluster accepts appends, otherwise 69. Before it reports an outage, the command retries for 5 s. A restart does not help a full log or disk, so use /livez as a liveness probe.`,
 
   async run(call) {
     if (call.has('watch')) return watch(call);
     const { responses, report } = await fetchReport(call);
     await printResult(call, report, formatReport(report));
-    suggestDemo(call, { silent: responses.filter(({ health, tlsError }) => !health && !tlsError) });
+    suggestDemo(call, {
+      silent: responses.filter(({ health, isSetupError }) => !health && !isSetupError),
+    });
     return report.acceptsAppends ? EXIT.done : EXIT.unavailable;
   },
 };

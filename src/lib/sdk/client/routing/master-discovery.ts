@@ -10,7 +10,7 @@
 
 import { type Health, isMember, type KnownMaster, readKnownMaster } from '../admin/health.ts';
 import type { CancelScope } from '../cancel-scope.ts';
-import { allNodesUnreachable, ElectionError, NoAnswerError, preferTlsError } from '../errors.ts';
+import { allNodesUnreachable, ElectionError, NoAnswerError, preferSetupError } from '../errors.ts';
 
 /**
  * How long an elected master's claim waits for the responses of the other nodes, in ms; some may
@@ -107,7 +107,7 @@ class MasterSearch {
 
   /** Records a failed health request. */
   addFailure(error: unknown): void {
-    this.#failure = preferTlsError(this.#failure, error);
+    this.#failure = preferSetupError(this.#failure, error);
   }
 
   /** Records the health of a node. */
