@@ -4,5 +4,6 @@ import './workers.ts';
 import './events.ts';
 import './entities.ts';
 import './disks.ts';
+import './proxies.ts';
 
 console.log(`runtime: ${process.versions.bun ?? process.version} on ${process.platform}`);

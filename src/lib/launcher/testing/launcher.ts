@@ -2,7 +2,9 @@
 import { rmSync } from 'node:fs';
 import { get, type IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
+import { runInThisContext } from 'node:vm';
 import { type Health, readHealth } from '../../sdk/client/admin/health.ts';
+import { bypassProxy } from '../../server/http/outbound/no-proxy.ts';
 import { Launcher, nameNodes } from '../launcher.ts';
 import type { ClusterNode } from '../node.ts';
 import { type ReservedPorts, reservePorts } from '../ports.ts';
@@ -69,6 +71,8 @@ export class TestLauncher extends Launcher<TestProcess> {
   /** Starts all nodes, and waits until they accept appends and any one member may fail. */
   async open(): Promise<void> {
     const { nodeCount } = this.#options;
+    // For every client of this process. In Jest, `process.env` is a copy that `fetch` does not read.
+    for (const env of [process.env, runInThisContext('process.env')]) bypassProxy('127.0.0.1', env);
     this.#ports = await reservePorts(nodeCount);
     for (const [index, id] of nameNodes(nodeCount, nodeCount > 1).entries()) {
       await this.add(id, { port: this.#ports.first + index });
