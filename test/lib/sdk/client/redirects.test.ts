@@ -12,6 +12,7 @@ const CALLS: Record<string, (log: ReplicatedLogClient) => Promise<unknown>> = {
   health: (log) => log.health(),
   append: (log) => log.append('a'),
   read: (log) => log.read(),
+  tail: (log) => log.tail().next(),
   consume: (log) => log.consume('jobs', {}, () => {}),
 };
 
