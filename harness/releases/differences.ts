@@ -45,9 +45,20 @@ const NEEDS_TAGS = "Type 'undefined' is not assignable to type 'Tags'.";
 const NEEDS_SINCE = "Type 'undefined' is not assignable to type 'Date'.";
 const RETURNS_COUNT = "Type 'number' is not assignable to type 'void'.";
 const NEEDS_COUNT = "Type 'void' is not assignable to type 'number'.";
+const NEEDS_UNIT = /\w+: RETAIN_BYTES must have a unit .*/;
 const HAS_NEW_REASON = /.*"statement-lost".*/;
 
 export const DIFFERENCES: readonly Difference[] = [
+  {
+    failures: failuresOf('settings', {
+      'RETAIN_BYTES=1': NEEDS_UNIT,
+      'RETAIN_BYTES=007': NEEDS_UNIT,
+      'RETAIN_BYTES= 20 ': NEEDS_UNIT,
+      'RETAIN_BYTES="20"': NEEDS_UNIT,
+    }),
+    why: 'RETAIN_BYTES=10, meant as gigabytes, trimmed almost the whole log.',
+    changelog: 'A `RETAIN_BYTES` below 1 MiB without a unit exits with 78.',
+  },
   {
     failures: [
       ...failuresOf('exports', {
