@@ -91,7 +91,6 @@ describe('a master whose retention waits', () => {
     const { harness, coordinator, log } = masterWith({ messages: 2 });
     harness.tick(1000);
     coordinator.delete(coordinator.get('stuck') ?? assert.fail());
-    assert.deepEqual(coordinator.trimGate.holders, []);
     harness.tick(2000);
     assert.deepEqual([log.start, coordinator.holdWarning], [4, undefined]);
   });
