@@ -16,7 +16,7 @@ export const METRIC_BUGS: FeatureBugs = {
   },
   'src/lib/server/consumers/status/oldest-unfinished.ts': {
     'metrics: the age of a message does not count': {
-      text: "Math.max(atRisk, share('ms'))",
+      text: "Math.max(atRisk, share('ms', sinceDue))",
       replacement: 'atRisk',
       guarantee: 'An alert fires before retention drops a job',
     },
