@@ -336,7 +336,10 @@ except TimeoutError as error: print(error)`,
   it('raises at once for a redirect, and names its target', async (t) => {
     const node = await fakeNode(t, (res) => res.writeHead(301, { location: '/elsewhere' }).end());
     const { errors } = await python(t, [node], APPEND).ended;
-    assert.match(errors, /HTTP Error 301: http:.* redirects to \/elsewhere, .*; use that address/);
+    assert.match(
+      errors,
+      /HTTP Error 301: http:.* redirects to \/elsewhere, .*; use that scheme and host/,
+    );
   });
 
   it('uses its proxy argument and ignores the proxy environment variables', async (t) => {
