@@ -1,5 +1,5 @@
 /** Parses the retention settings. A slip in them deletes messages, so each must state its intent. */
-import type { RetentionLimits } from '../../core/retention.ts';
+import { hasSizeLimit, type RetentionLimits } from '../../core/retention.ts';
 import type { EnvParser } from './env-parser.ts';
 
 /** A shorter `RETAIN_MS` without a unit was probably meant as days or seconds. */
@@ -25,10 +25,11 @@ export function readRetention(parser: EnvParser): RetentionLimits {
       'RETAIN_MS',
       `below one minute: write ${ms}d for days, or ${ms}ms for milliseconds`,
     );
-  if (messages + bytes > 0 && parser.text('RETAIN_MS') === null)
+  const limits = { messages, bytes, ms };
+  if (hasSizeLimit(limits) && parser.text('RETAIN_MS') === null)
     parser.problems.push(
       `${messages > 0 ? 'RETAIN_MESSAGES' : 'RETAIN_BYTES'} needs RETAIN_MS, because it waits for the unfinished messages of every consumer: ` +
         'set RETAIN_MS=7d to trim every message after 7 days, even an unfinished one, or RETAIN_MS=0 to wait for ever, so that one stuck consumer can fill the log',
     );
-  return { messages, bytes, ms };
+  return limits;
 }
