@@ -174,7 +174,10 @@ def handle(entry):
 print(work(6, handle, tags=["job"], orderBy="k:")[:4], *log.read(tags=["done"]))`;
     const lines = await run(t, program);
     assert.equal(lines.pop(), '[2, 1, 1, 2] b a c d');
-    assert.match(lines.join('\n'), /^.*replay of its key.*\n.*filter is now.*$/);
+    assert.match(
+      lines.join('\n'),
+      /^.*pass delayMs=0 to end that.*\n.*replay of its key.*\n.*filter is now.*$/,
+    );
   });
 
   it('continues if the consumer was created again with another filter', async (t) => {
