@@ -151,7 +151,10 @@ export class WorkerPool {
     const response = await this.#api.send('/pull', options, dice);
     if (response?.status !== 200) return null;
     const at = now();
-    for (const { delivery } of ack) delivery.ackedAt = at;
+    // The master reports a late ack as ignored if its dead letter has been retried since.
+    for (const { id, delivery } of ack) {
+      if (!response.body.ignored?.includes(id)) delivery.ackedAt = at;
+    }
     for (const { id, delivery } of snooze) {
       if (delivery.snooze && !response.body.expired.includes(id)) delivery.snooze.confirmedAt = at;
     }
