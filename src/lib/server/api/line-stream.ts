@@ -1,6 +1,6 @@
 /**
- * A request whose body stays open, and whose lines are requests of their own: a bulk stream or a pull
- * stream. Each result is a line of the response, and is written as soon as it is known.
+ * A request whose body stays open, and whose lines are requests of their own: a bulk stream, a pull
+ * stream or a read stream. Each result is a line of the response, and is written as soon as it is known.
  */
 
 import { type AppendResult, resultLine } from '../../protocol/appends/append-result.ts';
@@ -34,7 +34,7 @@ const KEEP_ALIVE_MS = 1000;
 
 export abstract class LineStreamRequest {
   protected readonly context: RequestContext;
-  /** The index of the next append or pull. */
+  /** The index of the next append, pull or read. */
   protected nextIndex = 0;
   /** Whether reading is paused until the subclass resets this and calls `resume`. */
   protected isBacklogged = false;
@@ -135,6 +135,11 @@ export abstract class LineStreamRequest {
   protected writeResult(first: number, { at, count, status, body, headers }: AppendResult): void {
     const logHeaders = headers ?? this.context.logHeaders();
     this.write(resultLine({ at: first + at, count, status, body, headers: logHeaders }));
+  }
+
+  /** About how many bytes of results the client has not read yet. */
+  protected get unsentBytes(): number {
+    return this.#output.length + this.context.res.writableLength;
   }
 
   protected write(line: string): void {

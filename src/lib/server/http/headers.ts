@@ -197,7 +197,7 @@ export function unmetCondition(
 
 /** Throws a 412 unless all preconditions pass; see `unmetCondition`. */
 export function requireConditions(
-  req: IncomingMessage,
+  req: Pick<IncomingMessage, 'headers' | 'method'>,
   etags: readonly string[],
   exists = true,
 ): void {

@@ -45,7 +45,7 @@ export function isRequestId(header: unknown): header is string {
 }
 
 /** The client's `X-Request-Id` if it is valid, otherwise a new id. */
-export function chooseRequestId(req: IncomingMessage | null): string {
+export function chooseRequestId(req: Pick<IncomingMessage, 'headers'> | null): string {
   const header = req?.headers['x-request-id'];
   if (isRequestId(header)) return header;
   count += 1;

@@ -8,7 +8,7 @@ import type { Master } from '../../core/master.ts';
 import { parsePrefer, type WaitPreference } from '../../http/headers.ts';
 import { whenClosed } from '../../http/inbound/closed.ts';
 import { parsePosition, parseQuery } from '../../http/inbound/query.ts';
-import type { HeaderList, RequestContext } from '../../http/inbound/request-context.ts';
+import type { HeaderList, ReadContext } from '../../http/inbound/request-context.ts';
 import { isResponseBudgetExhausted } from '../../http/memory-budget.ts';
 import { toHttpProblem } from '../../http/rejections.ts';
 import { parseWText } from '../../wire/append-body.ts';
@@ -29,7 +29,7 @@ export async function readEntry(
   port: NodePort,
   masterLength: MasterLength | null,
   mayBeMaster: boolean,
-  context: RequestContext,
+  context: ReadContext,
 ): Promise<void> {
   const { core } = port;
   context.log = core;
@@ -55,7 +55,7 @@ export async function readEntry(
 
 function sendEntry(
   { log }: LogView,
-  { res }: RequestContext,
+  { res }: ReadContext,
   response: { seq: number; fields: object; status: number; headers: HeaderList },
 ): Promise<void> {
   const writer = new ResponseWriter(res, log);
@@ -83,7 +83,7 @@ function requireSeq(view: LogView, text: string, concern: ReadConcern): number {
 /** Responds when `w` nodes have acknowledged the entry, or when the client's wait ends. */
 function awaitEntry(
   port: NodePort,
-  context: RequestContext,
+  context: ReadContext,
   seq: number,
   w: WriteConcern,
   preference: WaitPreference | null,

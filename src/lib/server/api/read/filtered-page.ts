@@ -3,11 +3,12 @@
  * runs before the response begins. The first matches are kept meanwhile, so that a page of usual
  * size is searched once, and sent with its length. Fewer are kept while the memory budget is short.
  */
-import type { ServerResponse } from 'node:http';
+
 import { HttpProblem } from '../../../protocol/problems.ts';
 import type { TagFilter } from '../../../protocol/tags/tags.ts';
 import type { Log } from '../../core/log/log.ts';
-import { type RequestContext, writeHead } from '../../http/inbound/request-context.ts';
+import type { Reply } from '../../http/inbound/reply.ts';
+import { type ReadContext, writeHead } from '../../http/inbound/request-context.ts';
 import type { LogView } from '../ports.ts';
 import { createListFormat, LIST_END, LIST_START, MatchEncoder } from './encoders.ts';
 import { READ_CHUNK_BYTES, SEARCH_ATTEMPTS_MAX } from './limits.ts';
@@ -28,7 +29,7 @@ import { requireNotTrimmed } from './visibility.ts';
 /** Responds with the visible entries that match a filter. `limit` and `last` count matches. */
 export async function sendFilteredPage(
   view: LogView,
-  context: RequestContext,
+  context: ReadContext,
   request: ReadRequest,
   filter: TagFilter,
 ): Promise<void> {
@@ -46,7 +47,7 @@ export async function sendFilteredPage(
  */
 async function trySendPage(
   view: LogView,
-  context: RequestContext,
+  context: ReadContext,
   request: ReadRequest,
   filter: TagFilter,
 ): Promise<boolean> {
@@ -67,8 +68,10 @@ async function trySendPage(
   const writer = new ResponseWriter(res, log);
   if (isList) writer.addText(LIST_START);
   const scan = new Scan(res, log, { from, to: end }, { filter, limit });
-  await scan.fill(new MatchEncoder(writer, addMatch, READ_CHUNK_BYTES));
+  await scan.fill(new MatchEncoder(writer, addMatch, res.bodyLimit?.bytesMax ?? READ_CHUNK_BYTES));
   const hasAllMatches = scan.isDone;
+  // This interrupts the scan, whose further matches would be wasted.
+  if (!hasAllMatches && !scan.isInterrupted) res.bodyLimit?.decline(writer.countBytes());
   const next = scan.scannedTo + 1;
   const mayReachLimit = scan.remaining <= end - scan.scannedTo;
   if (mayReachLimit) await scan.fill(DISCARD);
@@ -114,7 +117,7 @@ async function trySendPage(
  * result is invalid if that scan has been interrupted meanwhile.
  */
 async function findLastSeq(
-  res: ServerResponse,
+  res: Reply,
   log: Log,
   filter: TagFilter,
   forward: Scan,

@@ -11,7 +11,7 @@ import type { ReadEnd } from '../../core/concerns/read-barrier.ts';
 import type { ConfirmEnd } from '../../core/concerns/read-index.ts';
 import type { Master } from '../../core/master.ts';
 import type { Rejection } from '../../core/rejection.ts';
-import type { RequestContext } from '../../http/inbound/request-context.ts';
+import type { ReadContext } from '../../http/inbound/request-context.ts';
 import { toHttpProblem } from '../../http/rejections.ts';
 import type { NodePort } from '../ports.ts';
 import { LAST_N_POLL_MS } from './limits.ts';
@@ -47,7 +47,7 @@ export type LateStart = () => Promise<LastNStart | Interruption>;
  */
 export async function requireClusterEnd(
   port: NodePort,
-  context: RequestContext,
+  context: ReadContext,
   concern: ReadConcern,
   deadline: number,
   seqMax: number,
@@ -69,7 +69,7 @@ export async function requireClusterEnd(
  */
 async function awaitClusterEnd(
   port: NodePort,
-  context: RequestContext,
+  context: ReadContext,
   concern: ReadConcern,
   deadline: number,
   seqMax: number,
@@ -97,7 +97,7 @@ async function awaitClusterEnd(
  */
 export async function findLastNStart(
   port: NodePort,
-  context: RequestContext,
+  context: ReadContext,
   concern: ReadConcern,
   count: number,
 ): Promise<LastNStart | LateStart> {
@@ -151,7 +151,7 @@ export async function findLastNStart(
  */
 function findClusterEnd(
   port: NodePort,
-  context: RequestContext,
+  context: ReadContext,
   concern: ReadConcern,
   deadline: number,
   confirmDeadline = Math.max(deadline, port.now() + READ_WAIT_MS),
@@ -213,7 +213,7 @@ function checkLeadership(port: NodePort, deadline: number): Promise<ConfirmEnd> 
  */
 async function poll<Value>(
   port: NodePort,
-  { res }: RequestContext,
+  { res }: ReadContext,
   deadline: number,
   probe: () => Value | null | Promise<Value | null>,
   wakeAt: { seq: number; concern: ReadConcern } = {

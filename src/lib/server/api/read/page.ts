@@ -4,13 +4,14 @@
  * destroyed. A proxy that speaks HTTP/1.0 to the node takes that, or a crash, for the end of the body.
  * So a page proves that it is complete: a list by its closing bracket, and NDJSON by `Log-Last-Seq`.
  */
-import type { ServerResponse } from 'node:http';
+
 import { type ReadConcern, visibleLengthFor } from '../../../protocol/reads/read-concern.ts';
 import type { Log } from '../../core/log/log.ts';
 import { matchesEtag, requireConditions } from '../../http/headers.ts';
+import type { Reply } from '../../http/inbound/reply.ts';
 import {
   type HeaderList,
-  type RequestContext,
+  type ReadContext,
   writeHead,
 } from '../../http/inbound/request-context.ts';
 import { responseAllowance } from '../../http/memory-budget.ts';
@@ -63,7 +64,7 @@ export function resolveRange(view: LogView, request: ReadRequest) {
  */
 export async function prepareRange(
   view: LogView,
-  res: ServerResponse,
+  res: Reply,
   request: ReadRequest,
   listSeqs: (first: number, end: number) => number[] = () => [],
 ): Promise<void> {
@@ -80,7 +81,7 @@ type LogEnd = Pick<LogView, 'length' | 'logEpoch' | 'committed'>;
 /** The headers that pages and tails have in common. */
 export function buildReadHeaders(
   { length, logEpoch, committed }: LogEnd,
-  context: RequestContext,
+  context: ReadContext,
   applied: HeaderList,
 ): HeaderList {
   const position = ['Log-Length', String(length), 'Log-Epoch', String(logEpoch)];
@@ -94,7 +95,7 @@ export function buildReadHeaders(
  */
 export function checkPageConditions(
   view: LogView,
-  context: RequestContext,
+  context: ReadContext,
   range: SeqRange,
   { concern, applied }: ReadRequest,
   etagSuffix = '',
@@ -115,7 +116,7 @@ export function checkPageConditions(
 /** Responds with a page of the currently visible entries. */
 export async function sendPage(
   view: LogView,
-  context: RequestContext,
+  context: ReadContext,
   request: ReadRequest,
 ): Promise<void> {
   const { req, res, mediaType } = context;
@@ -147,7 +148,7 @@ export async function sendPage(
   else await sendLines(res, log, range);
 }
 
-async function sendList(res: ServerResponse, log: Log, range: SeqRange): Promise<void> {
+async function sendList(res: Reply, log: Log, range: SeqRange): Promise<void> {
   const { from, to } = range;
   const writer = new ResponseWriter(res, log);
   if (writer.endIfSmall(LIST_START_BYTES, from, to, LIST_END_BYTES)) return;
@@ -167,7 +168,7 @@ async function sendList(res: ServerResponse, log: Log, range: SeqRange): Promise
   else res.end(LIST_END);
 }
 
-async function sendLines(res: ServerResponse, log: Log, range: SeqRange): Promise<void> {
+async function sendLines(res: Reply, log: Log, range: SeqRange): Promise<void> {
   const scan = new Scan(res, log, range);
   await scan.write(new LineEncoder(new ResponseWriter(res, log)));
   // NDJSON has no closing bracket, so a truncation after its last line leaves it complete.

@@ -1,9 +1,10 @@
 /** What every read waits for before its response begins: its blocks, its turn and its memory. */
-import type { ServerResponse } from 'node:http';
+
 import type { BlockInfo } from '../../core/log/cold-log.ts';
 import type { Log } from '../../core/log/log.ts';
 import { isClosed } from '../../http/inbound/closed.ts';
 import { onImmediate } from '../../http/inbound/immediate-queue.ts';
+import type { Reply } from '../../http/inbound/reply.ts';
 import { awaitEventOrClose } from '../../http/inbound/request-context.ts';
 import { isResponseBudgetExhausted } from '../../http/memory-budget.ts';
 import { BlockLease, describeBlock } from './block-lease.ts';
@@ -14,11 +15,7 @@ import { yieldToOthers } from './read-queue.ts';
  * Resolves when a response may do a step of work that reads these entries. Seqs that are not on
  * disk are ignored. The log may change meanwhile, so the caller must check it afterwards.
  */
-export async function prepareRead(
-  res: ServerResponse,
-  log: Log,
-  seqs: readonly number[],
-): Promise<void> {
+export async function prepareRead(res: Reply, log: Log, seqs: readonly number[]): Promise<void> {
   let lease: BlockLease | null = null;
   for (let attempt = 0; attempt < PREPARE_ATTEMPTS_MAX; attempt += 1) {
     if (seqs.some((seq) => needsLease(describeBlock(log, seq)))) {

@@ -5,11 +5,12 @@
  * passes a view of the log only if the buffer behind it fits the response's allowance, and copies
  * it otherwise. A message that exceeds the allowance is sent in pieces.
  */
-import type { ServerResponse } from 'node:http';
+
 import { BUFFER_FREE_BYTES } from '../../../protocol/encoding/byte-buffer.ts';
 import type { Chunk } from '../../core/log/chunk.ts';
 import type { Log } from '../../core/log/log.ts';
 import { isClosed } from '../../http/inbound/closed.ts';
+import type { Reply } from '../../http/inbound/reply.ts';
 import {
   endWith,
   type HeaderList,
@@ -38,7 +39,7 @@ const utf8 = new TextDecoder();
 
 export class ResponseWriter {
   readonly log: Log;
-  readonly #res: ServerResponse;
+  readonly #res: Reply;
   readonly #reservation: Reservation;
   #parts: Uint8Array[] = [];
   /** The bytes of the parts and of the large message. */
@@ -47,7 +48,7 @@ export class ResponseWriter {
   #text = '';
   #large: LargeMessage | null = null;
 
-  constructor(res: ServerResponse, log: Log) {
+  constructor(res: Reply, log: Log) {
     this.log = log;
     this.#res = res;
     this.#reservation = new Reservation(res, memoryBudget.responses);

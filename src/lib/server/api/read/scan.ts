@@ -7,12 +7,13 @@
  * (`response-writer.ts`) and one block (`block-lease.ts`). The log may change during a pause, so the
  * scan checks for a truncation, a trim and a disconnect after each.
  */
-import type { ServerResponse } from 'node:http';
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TagFilter } from '../../../protocol/tags/tags.ts';
 import type { BlockInfo, TagSpan } from '../../core/log/cold-log.ts';
 import type { Log } from '../../core/log/log.ts';
 import { TagSearch } from '../../core/tags/tag-search.ts';
+import type { Reply } from '../../http/inbound/reply.ts';
 import { SEARCH_SLICE_MS } from '../limits.ts';
 import { BlockLease, describeBlock, prefetchInOrder } from './block-lease.ts';
 import {
@@ -62,7 +63,7 @@ export const DISCARD: Sink = {
 
 /** Its first step runs at once, so the caller must have time to read (`read-queue.ts`). */
 export class Scan {
-  readonly #res: ServerResponse;
+  readonly #res: Reply;
   readonly #log: Log;
   readonly #truncations: number;
   readonly #isBackward: boolean;
@@ -82,7 +83,7 @@ export class Scan {
   #logLength: number;
 
   constructor(
-    res: ServerResponse,
+    res: Reply,
     log: Log,
     { from, to }: SeqRange,
     { limit = Number.MAX_SAFE_INTEGER, filter = null, isBackward = false }: ScanOptions = {},
@@ -258,7 +259,7 @@ export class Scan {
  * first of them, and without any it is `end + 1`. Null if the scan was interrupted.
  */
 export async function findLastMatchesStart(
-  res: ServerResponse,
+  res: Reply,
   log: Log,
   filter: TagFilter,
   end: number,

@@ -2,9 +2,10 @@
  * While this node has no master, its tails get the comment `:stale`, at which their clients compare
  * nodes. Otherwise a partitioned node would look like an idle log. One timer serves all tails.
  */
-import type { ServerResponse } from 'node:http';
+
 import { STALE_COMMENT, STALE_COMMENT_MS } from '../../../protocol/limits.ts';
 import { whenClosed } from '../../http/inbound/closed.ts';
+import type { Reply } from '../../http/inbound/reply.ts';
 import type { NodePort } from '../ports.ts';
 import { MASTER_SILENCE_MS } from './last-n.ts';
 
@@ -12,7 +13,7 @@ import { MASTER_SILENCE_MS } from './last-n.ts';
 export const STALE_COMMENTS_PER_INTERVAL_MAX = 1000;
 
 export interface NotifiedTail {
-  readonly res: ServerResponse;
+  readonly res: Reply;
   /** Whether the response may end inside an event, where a comment would corrupt it. */
   isSendingEntries: boolean;
 }
@@ -31,7 +32,7 @@ export class StaleNotifier {
   }
 
   /** Notifies this event stream until it closes. */
-  add(res: ServerResponse): NotifiedTail {
+  add(res: Reply): NotifiedTail {
     const tail = { res, isSendingEntries: false };
     if (this.#tails.size === 0)
       this.#timer = setInterval(() => this.#notify(), STALE_COMMENT_MS).unref();

@@ -3,12 +3,12 @@
  * the 410 for an entry that is trimmed.
  */
 
-import type { ServerResponse } from 'node:http';
 import { HttpProblem } from '../../../protocol/problems.ts';
 import { type ReadConcern, visibleLengthFor } from '../../../protocol/reads/read-concern.ts';
 import type { ReadEnd } from '../../core/concerns/read-barrier.ts';
 import { whenClosed } from '../../http/inbound/closed.ts';
-import type { HeaderList, RequestContext } from '../../http/inbound/request-context.ts';
+import type { Reply } from '../../http/inbound/reply.ts';
+import type { HeaderList, ReadContext } from '../../http/inbound/request-context.ts';
 import { toHttpProblem } from '../../http/rejections.ts';
 import type { LogView, NodePort } from '../ports.ts';
 import { getReadIndex, type MasterLength } from './linearizable.ts';
@@ -30,7 +30,7 @@ export function parseReadConcern(
 export async function resolveReadConcern(
   port: NodePort,
   masterLength: MasterLength | null,
-  context: RequestContext,
+  context: ReadContext,
   concern: ReadConcern | 'linearizable',
 ): Promise<{ readonly concern: ReadConcern; readonly applied: HeaderList }> {
   if (concern !== 'linearizable') return { concern, applied: [] };
@@ -48,7 +48,7 @@ export async function resolveReadConcern(
  */
 export async function requireVisible(
   port: NodePort,
-  { res }: RequestContext,
+  { res }: ReadContext,
   { seq, concern, deadline }: { seq: number; concern: ReadConcern; deadline: number },
   timeoutProblem: () => HttpProblem,
 ): Promise<void> {
@@ -65,7 +65,7 @@ export async function requireVisible(
  */
 export function awaitVisible(
   port: NodePort,
-  res: ServerResponse,
+  res: Reply,
   seq: number,
   deadline: number,
   concern: ReadConcern,

@@ -2,16 +2,17 @@
  * Detects that a response has closed, usually because its client has disconnected. That may happen during any
  * `await` of a handler, and a plain listener that is added afterwards is never called.
  */
-import type { ServerResponse } from 'node:http';
+
 import { HttpProblem } from '../../../protocol/problems.ts';
+import type { Reply } from './reply.ts';
 
 /** Whether the response can no longer be sent. Its socket is destroyed a moment before it is. */
-export function isClosed(res: ServerResponse): boolean {
+export function isClosed(res: Reply): boolean {
   return res.destroyed || res.req.socket.destroyed;
 }
 
 /** Calls `listener` once when the response closes; at once if it is closed. `res.off('close', listener)` cancels that. */
-export function whenClosed(res: ServerResponse, listener: () => void): void {
+export function whenClosed(res: Reply, listener: () => void): void {
   if (!isClosed(res)) {
     res.once('close', listener);
     return;
@@ -25,6 +26,6 @@ export function whenClosed(res: ServerResponse, listener: () => void): void {
  * Ends a request whose client has disconnected, with a problem that only the log shows. Call it between a
  * wait and a change: the client may have made a later change meanwhile, which this one would undo.
  */
-export function requireOpen(res: ServerResponse): void {
+export function requireOpen(res: Reply): void {
   if (isClosed(res)) throw new HttpProblem('request-timeout', 'the client has disconnected');
 }

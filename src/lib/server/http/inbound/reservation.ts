@@ -1,17 +1,18 @@
 /** The memory that one response uses of a share of the budget, at most until the response closes. */
-import type { ServerResponse } from 'node:http';
+
 import type { SharedBudget } from '../memory-budget.ts';
 import { isClosed } from './closed.ts';
+import type { Reply } from './reply.ts';
 
 export class Reservation {
-  readonly #res: ServerResponse;
+  readonly #res: Reply;
   readonly #budget: SharedBudget;
   #bytes = 0;
   #buffers: ArrayBufferLike[] = [];
   /** The listener for 'close'; null while nothing is reserved. */
   #onClose: (() => void) | null = null;
 
-  constructor(res: ServerResponse, budget: SharedBudget) {
+  constructor(res: Reply, budget: SharedBudget) {
     this.#res = res;
     this.#budget = budget;
   }

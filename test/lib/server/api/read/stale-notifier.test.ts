@@ -55,7 +55,7 @@ describe('the comment :stale', () => {
     const { addTail, tick } = start(t, STALE);
     const [sending, closed] = [addTail(), addTail()];
     sending.isSendingEntries = true;
-    closed.res.emit('close');
+    (closed.res as ServerResponse).emit('close');
     const tails = [
       sending,
       closed,
