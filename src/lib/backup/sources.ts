@@ -7,6 +7,7 @@ import { readChunks } from '../protocol/outbound/chunks.ts';
 import { type Health, isMember, readHealth } from '../sdk/client/admin/health.ts';
 import { CancelScope } from '../sdk/client/cancel-scope.ts';
 import { NoAnswerError } from '../sdk/client/errors.ts';
+import type { ResponseHead } from '../sdk/client/response-head.ts';
 import { type Transport, toClientError } from '../sdk/client/transport.ts';
 import type { Frame } from '../server/core/rpc.ts';
 import type { BackupEnd } from '../server/replication/backup-rules.ts';
@@ -56,7 +57,7 @@ export async function listSources(
   return { sources, failures };
 }
 
-function readTimedHealth(body: unknown, response: Response): Omit<Source, 'url'> {
+function readTimedHealth(body: unknown, response: ResponseHead): Omit<Source, 'url'> {
   // A proxy may remove the header.
   const nodeTime = Number(response.headers.get('node-time')) || Number.POSITIVE_INFINITY;
   return { health: readHealth(body, response), time: Math.min(nodeTime, Date.now()) };

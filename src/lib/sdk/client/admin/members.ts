@@ -5,6 +5,7 @@ import { isRetryable, ProblemError } from '../errors.ts';
 import { type CallOptions, requireWaitMs } from '../options.ts';
 import { HEDGE_MS } from '../read/hedge.ts';
 import { readFromAny } from '../read/read-failover.ts';
+import type { ResponseHead } from '../response-head.ts';
 import { type AckStatus, pickAckStatus } from '../responses.ts';
 import { type MasterRequest, retryUntilAcked } from '../routing/master-retry.ts';
 import type { NodePool } from '../routing/node-pool.ts';
@@ -110,7 +111,7 @@ export async function changeMembers(
     path: `/members/${encodeURIComponent(id)}`,
     headers: authorization(clusterToken),
   };
-  const read = (body: unknown, { status }: Response) => {
+  const read = (body: unknown, { status }: ResponseHead) => {
     return { ...readList(body), status: pickAckStatus(status) };
   };
   const retries = transport.retries(nodes.urls, scope, request.call);

@@ -1,7 +1,9 @@
 /** Trims the log, and reports the consumers that the trim waits for. */
+
 import { warnOnRejection } from '../callbacks.ts';
 import type { CancelScope } from '../cancel-scope.ts';
 import type { TrimOptions } from '../options.ts';
+import type { ResponseHead } from '../response-head.ts';
 import { pickAckStatus } from '../responses.ts';
 import { retryUntilAcked } from '../routing/master-retry.ts';
 import type { NodePool } from '../routing/node-pool.ts';
@@ -33,7 +35,10 @@ export async function trimLog(
     path: `/messages?before=${before}`,
     headers: logId === null ? {} : { 'log-id': logId },
   } as const;
-  const read = ({ start, heldBy }: { start: number; heldBy?: unknown }, { status }: Response) => {
+  const read = (
+    { start, heldBy }: { start: number; heldBy?: unknown },
+    { status }: ResponseHead,
+  ) => {
     const holders = Array.isArray(heldBy) ? heldBy.map(String) : [];
     return { start, holders, status: pickAckStatus(status) };
   };

@@ -4,6 +4,7 @@
  * A stream may be cut while a result is on its way. The worker then repeats the pull as a plain request that
  * names the lost one, whose messages the master releases.
  */
+
 import { type AppendResult, findHeader } from '../../../protocol/appends/append-result.ts';
 import {
   encodePullLine,
@@ -18,6 +19,7 @@ import type { CancelScope } from '../cancel-scope.ts';
 import type { Post } from '../line-stream/bulk-stream.ts';
 import { RouteHealth } from '../line-stream/route-health.ts';
 import { StreamOpener } from '../line-stream/stream-opener.ts';
+import type { HeaderReader } from '../response-head.ts';
 import { sendRequest, type Transport, toClientError } from '../transport.ts';
 
 /** A worker is busy while its pulls are at most this far apart, in ms. */
@@ -50,7 +52,7 @@ export class PullStream {
   }
 
   /** Counts the response to a plain pull that was sent at `sentAt`, and has reported `lostPoll`. */
-  noteResponse(headers: Headers, sentAt: number, lostPoll: string | undefined): void {
+  noteResponse(headers: HeaderReader, sentAt: number, lostPoll: string | undefined): void {
     if (lostPoll === this.lostPoll) this.lostPoll = undefined;
     const now = performance.now();
     const offer = headers.get(PULL_STREAM);

@@ -1,7 +1,9 @@
 /** The options and the results of a consumer's resets and replays, and of their previews. */
+
 import { parseAge } from '../../../protocol/encoding/parse-time.js';
 import { isRetryable } from '../errors.ts';
 import type { CallOptions } from '../options.ts';
+import type { ResponseHead } from '../response-head.ts';
 
 /** Where a consumer continues after a reset. */
 export type ResetPosition =
@@ -76,7 +78,7 @@ export function encodePosition(
  */
 export async function pinAge<Fields extends object>(
   fields: Fields,
-  fetchHealth: () => Promise<Response>,
+  fetchHealth: () => Promise<ResponseHead>,
 ): Promise<Fields> {
   const ageMs = 'since' in fields ? parseAge(fields.since as string) : null;
   if (ageMs === null) return fields;

@@ -3,7 +3,7 @@
  * costs much less than a `fetch`. But proxies may buffer or delay the lines, and the stream may
  * occupy the only connection of a pool. So a new stream has to prove itself: appends use it only
  * after a ping on the stream was faster than the same ping in a separate request. The pull
- * stream of a worker works in the same way, and counts each pull as one append.
+ * stream of a worker and the read stream work in the same way, and count each pull or read as one append.
  */
 
 import { type AppendResult, readResultLine } from '../../../protocol/appends/append-result.ts';
@@ -126,12 +126,29 @@ export class BulkStream {
     return performance.now() - this.#openedAt > STREAM_MS_MAX || this.#sentBytes > STREAM_BYTES_MAX;
   }
 
+  /** The number of lines with outstanding results. */
+  get openLines(): number {
+    return this.#lines.length;
+  }
+
   /** Sends a line on an open stream. Returns a function that cancels its wait. */
   send(text: string, listener: LineListener): () => void {
+    const cancel = this.#addLine(listener);
+    this.#write(text);
+    return cancel;
+  }
+
+  /** As `send`, for the text of one line per listener. It is written at once, because each write is a system call. */
+  sendAll(text: string, listeners: readonly LineListener[]): (() => void)[] {
+    const cancels = listeners.map((listener) => this.#addLine(listener));
+    this.#write(text);
+    return cancels;
+  }
+
+  #addLine(listener: LineListener): () => void {
     const line = { start: this.#nextIndex, listener, remaining: listener.count };
     if (this.#lines.push(line) === 1) this.#quietMs = 0;
     this.#nextIndex += listener.count;
-    this.#write(text);
     return () => {
       if (line.remaining > 0 && this.#remove(line) && this.isOpen)
         this.#write(encodeCancel(line.start));

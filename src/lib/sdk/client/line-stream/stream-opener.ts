@@ -1,4 +1,4 @@
-/** Opens a bulk stream or a pull stream once a sender has steady traffic, and keeps it until it closes. */
+/** Opens a bulk stream, a pull stream or a read stream once a sender has steady traffic, and keeps it until it closes. */
 import { IS_BROWSER } from '../../../protocol/outbound/one-shot-body.ts';
 import { afterRealMs } from '../real-timers.ts';
 import { BulkStream, PAUSE_MS_MAX, type Post, type StreamOptions } from './bulk-stream.ts';

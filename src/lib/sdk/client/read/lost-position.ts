@@ -3,8 +3,10 @@
  * backup. A node cannot distinguish that from its own lag, so it sends nothing, possibly until its
  * log is as long again. A linearizable read can: its result includes every committed entry.
  */
+
 import { splitEventId } from '../../../protocol/reads/event-id-format.ts';
 import type { CancelScope } from '../cancel-scope.ts';
+import type { ResponseHead } from '../response-head.ts';
 import type { LogReset } from '../responses.ts';
 import type { Transport } from '../transport.ts';
 import { fetchPosition, type Position, parsePosition } from './position.ts';
@@ -61,7 +63,7 @@ async function fetchLogEnd(
   urls: readonly string[],
 ): Promise<LogEnd | null> {
   const request = { path: '/messages?readConcern=linearizable&last=0' };
-  const read = (_body: unknown, { headers }: Response) => ({
+  const read = (_body: unknown, { headers }: ResponseHead) => ({
     ...parsePosition(headers),
     id: headers.get('log-position') ?? '',
   });

@@ -5,6 +5,7 @@
 
 import type { CancelScope } from '../cancel-scope.ts';
 import { NoAnswerError } from '../errors.ts';
+import type { HeaderReader } from '../response-head.ts';
 import { parseLogId, type Transport } from '../transport.ts';
 
 export const POSITION_REQUEST = { method: 'HEAD', path: '/messages' } as const;
@@ -23,7 +24,7 @@ export interface Position {
 }
 
 /** Parses the position; null if the response does not come from a node. */
-export function positionOrNull(headers: Headers): Position | null {
+export function positionOrNull(headers: HeaderReader): Position | null {
   try {
     return parsePosition(headers);
   } catch {
@@ -32,7 +33,7 @@ export function positionOrNull(headers: Headers): Position | null {
 }
 
 /** Parses the position. Throws a NoAnswerError if the response does not come from a node. */
-export function parsePosition(headers: Headers): Position {
+export function parsePosition(headers: HeaderReader): Position {
   const length = Number(headers.get('log-length') ?? Number.NaN);
   const epoch = Number(headers.get('log-epoch') ?? Number.NaN);
   const start = Number(headers.get('log-start') ?? 1);

@@ -8,8 +8,9 @@ import { type KnownMaster, readKnownMaster } from '../admin/health.ts';
 import type { Backoff } from '../backoff.ts';
 import { CancelScope } from '../cancel-scope.ts';
 import { isRetryable, NoAnswerError, ProblemError, retryAfterMs } from '../errors.ts';
+import type { ResponseHead } from '../response-head.ts';
 import type { AckProgress } from '../stall-warning.ts';
-import type { NodeRequest, Transport } from '../transport.ts';
+import { type NodeRequest, preferWait, type Transport } from '../transport.ts';
 import type { AssumedMaster } from './master-discovery.ts';
 import type { NodePool } from './node-pool.ts';
 
@@ -28,11 +29,6 @@ const POLL_MS_MAX = 120_000;
 export interface MasterRequest extends NodeRequest {
   /** The name of the client method, for stall warnings. */
   readonly call: string;
-}
-
-/** `Prefer: wait=N`, in seconds, rounded up. */
-export function preferWait(waitMs: number): Record<string, string> {
-  return { prefer: `wait=${Math.ceil(waitMs / 1000)}` };
 }
 
 /** The target of an attempt for which no master was found. */
@@ -54,7 +50,7 @@ export async function retryUntilAcked<Result extends AckProgress>(
   scope: CancelScope,
   request: MasterRequest,
   // biome-ignore lint/suspicious/noExplicitAny: unvalidated JSON
-  read: (body: any, response: Response) => Result,
+  read: (body: any, response: ResponseHead) => Result,
   waitMs: number,
   onPending?: (result: Result) => void,
 ): Promise<Result> {
