@@ -33,14 +33,14 @@ const BATCH_LINES_MAX = OPEN_READ_LINES_MAX / 2;
 const LINE_CHARACTERS_MAX = 4096;
 
 /**
- * What a read may wait for at its node. A proxy may hold back a whole response until its last result, so a request
- * with a complete body has only reads that wait for the same: for nothing, or for the master. Each `seq` is a wait of
- * its own, and shares only a stream, which has proved that results are not held back.
+ * What a read may wait for at its node. A proxy may hold back a whole response until its last result, and only a stream
+ * has proved otherwise. So the reads of a request with a complete body all wait for the master, or none waits. A read
+ * with a `minSeq` takes part without its wait, and is repeated as a request if the node lacks that seq.
  */
 export type ReadWait = 'nothing' | 'master' | 'seq';
 
 interface PendingRead {
-  readonly path: string;
+  readonly line: ReadLine;
   readonly text: string;
   readonly waitsFor: ReadWait;
   readonly scope: CancelScope;
@@ -73,14 +73,13 @@ export class ReadCoalescer {
     line: ReadLine,
     waitsFor: ReadWait,
   ): Promise<LineResponse | null> | null {
-    const { path } = line;
     // Only its own `fetch` marks a page of Next.js as dynamic.
     if (!this.#health.isNode || !this.#health.canBulk || isInRender()) return null;
-    const text = `${JSON.stringify(line)}\n`;
-    if (text.length > LINE_CHARACTERS_MAX || this.#declined.skips(path)) return null;
+    const text = encodeReadLine(line);
+    if (text.length > LINE_CHARACTERS_MAX || this.#declined.skips(line.path)) return null;
     return new Promise((resolve) => {
       scope.onEnd(() => resolve(null));
-      const count = this.#batch.push({ path, text, waitsFor, scope, resolve });
+      const count = this.#batch.push({ line, text, waitsFor, scope, resolve });
       if (count === 1) nextTurn(() => this.#flush());
       this.#batchCharacters += text.length;
       if (count === BATCH_LINES_MAX || this.#batchCharacters > BATCH_CHARACTERS_MAX) this.#flush();
@@ -118,9 +117,10 @@ export class ReadCoalescer {
       this.#sendOnStream(stream, reads);
       return;
     }
-    for (const wait of ['nothing', 'master', 'seq']) {
-      const group = reads.filter(({ waitsFor }) => waitsFor === wait);
-      if (group.length > 1 && wait !== 'seq') void this.#sendBulk(group);
+    const waiting = reads.filter(({ waitsFor }) => waitsFor === 'master');
+    const others = reads.filter(({ waitsFor }) => waitsFor !== 'master').map(withoutWait);
+    for (const group of [waiting, others]) {
+      if (group.length > 1) void this.#sendBulk(group);
       else for (const { resolve } of group) resolve(null);
     }
   }
@@ -178,7 +178,10 @@ export class ReadCoalescer {
     }
   }
 
-  #settle({ path, resolve }: PendingRead, { status, headers = [], body }: AppendResult): void {
+  #settle(
+    { line: { path }, resolve }: PendingRead,
+    { status, headers = [], body }: AppendResult,
+  ): void {
     const { text, reason } = body as ReadResultBody;
     this.#lastActiveAt = performance.now();
     if (status === DECLINED_STATUS || typeof text !== 'string') {
@@ -197,4 +200,16 @@ export class ReadCoalescer {
 
 function joinLines(reads: readonly PendingRead[]): string {
   return reads.map(({ text }) => text).join('');
+}
+
+function encodeReadLine(line: ReadLine): string {
+  return `${JSON.stringify(line)}\n`;
+}
+
+function withoutWait(read: PendingRead): PendingRead {
+  if (read.waitsFor !== 'seq') return read;
+  const text = encodeReadLine({ ...read.line, prefer: 'wait=0' });
+  const resolve = (response: LineResponse | null) =>
+    read.resolve(response?.status === 503 ? null : response);
+  return { ...read, text, resolve };
 }
