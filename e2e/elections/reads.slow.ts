@@ -3,11 +3,19 @@
  * leadership.
  */
 import assert from 'node:assert/strict';
-import { describe, it } from 'node:test';
-import { append, assertStatus, mustAppend, request } from '../../harness/support/http/client.ts';
+import { describe, it, type TestContext } from 'node:test';
+import {
+  append,
+  assertStatus,
+  mustAppend,
+  request,
+  setFaults,
+} from '../../harness/support/http/client.ts';
+import { openRaw } from '../../harness/support/http/raw.ts';
 import { type Member, startElected } from '../../harness/support/nodes/local.ts';
 import { processes } from '../../harness/support/nodes/processes.ts';
 import { SHORT_ELECTION_TIMEOUT } from '../../harness/support/nodes/timeouts.ts';
+import { waitFor } from '../../harness/support/wait.ts';
 
 function read({ url }: Member, headers: Record<string, string> = {}) {
   return request(`${url}/messages?readConcern=linearizable`, { headers });
@@ -79,5 +87,53 @@ describe('a linearizable read', () => {
     for (const other of members.others(master)) other.resume();
     await members.waitUntilHealthy();
     assert.deepEqual((await read(master)).body, ['one']);
+  });
+});
+
+describe('MAX_WAITING at a member that is not the master', () => {
+  const LINEARIZABLE = '/messages?readConcern=linearizable';
+
+  /** Sends two requests that wait. Further requests must get 503 until their client disconnects. */
+  async function assertLimitOfTwo(t: TestContext, member: Member, path: string) {
+    const probe = () => request(member.url + path, { headers: { prefer: 'wait=0.05' } });
+    const raw = openRaw(t, member);
+    raw.send(`GET ${path} HTTP/1.1\r\nHost: 127.0.0.1\r\nPrefer: wait=600\r\n\r\n`.repeat(2));
+    // This request follows both on the event loop of the member, so no probe takes their place.
+    await request(`${member.url}/health`);
+    const { limit } = await assertStatus('503 overloaded', probe());
+    assert.equal(limit, 2);
+    raw.destroy();
+    await waitFor(
+      'room for a request',
+      async () => (await probe()).body.type !== '/problems/overloaded',
+    );
+  }
+
+  for (const path of [LINEARIZABLE, '/messages/1?w=3']) {
+    it(`rejects the excess of ${path} with 503 while the master hangs`, async (t) => {
+      const [members, master, member] = await processes.startElected(t, { MAX_WAITING: 2 });
+      await mustAppend(master, { message: 'one', w: 3 });
+      // No election can succeed.
+      for (const other of members.others(member)) other.pause();
+      await assertLimitOfTwo(t, member, path);
+      for (const other of members.others(member)) other.resume();
+    });
+  }
+
+  it('counts the reads that have their read index, and wait for its entries', async (t) => {
+    const [, master, member] = await startElected(t, { MAX_WAITING: 2 });
+    await setFaults(member, { delayMs: 60_000 });
+    await mustAppend(master, { message: 'one' });
+    await assertLimitOfTwo(t, member, LINEARIZABLE);
+  });
+
+  it('does not count a linearizable tail that has started', async (t) => {
+    const [, master, member] = await startElected(t, { MAX_WAITING: 1 });
+    await mustAppend(master, { message: 'one', w: 3 });
+    const tail = await fetch(member.url + LINEARIZABLE, {
+      headers: { accept: 'text/event-stream' },
+    });
+    assert.deepEqual([tail.status, (await read(member)).body], [200, ['one']]);
+    await tail.body?.cancel();
   });
 });

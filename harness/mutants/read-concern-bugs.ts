@@ -1,4 +1,4 @@
-/** Bugs in the default read concerns of the JavaScript client and the CLI. */
+/** Bugs in the default read concerns of the JavaScript client and the CLI, and in a member's read index. */
 import type { FeatureBugs } from './mutant.ts';
 
 export const READ_CONCERN_BUGS: FeatureBugs = {
@@ -17,6 +17,14 @@ export const READ_CONCERN_BUGS: FeatureBugs = {
       text: 'resolveConcern(options, required.minSeq)',
       replacement: 'resolveConcern(options, afterMyWrites ? 1 : minSeq)',
       guarantee: 'A read with no seq to wait for is linearizable by default',
+    },
+  },
+  'src/lib/server/replication/shared-read-index.ts': {
+    'read concern: a read joins a request for the read index that is in flight': {
+      text: 'fetchReadIndex(this.#node, deadline - now, this.#electionWaitMs, abandoned.signal).then(',
+      replacement:
+        '(this.inFlight ??= fetchReadIndex(this.#node, deadline - now, this.#electionWaitMs, abandoned.signal).finally(() => { this.inFlight = null; })).then(',
+      guarantee: 'A read uses only a read index that was requested after it arrived',
     },
   },
   'src/lib/sdk/client/client.ts': {

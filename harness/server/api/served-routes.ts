@@ -3,6 +3,7 @@ import type { TestContext } from 'node:test';
 import type { NodePort } from '../../../src/lib/server/api/ports.ts';
 import type { MasterLength } from '../../../src/lib/server/api/read/linearizable.ts';
 import { nodeRoutes } from '../../../src/lib/server/api/routes.ts';
+import { createWaitLimits } from '../../../src/lib/server/api/wait-limit.ts';
 import { type RequestOptions, request, type TestResponse } from '../../support/http/client.ts';
 import { serve } from './serve.ts';
 
@@ -27,6 +28,7 @@ export async function serveRoutes(
   masterLength: MasterLength = () => Promise.resolve(0),
   electionWaitMs: number | null = null,
 ): Promise<CallRoute> {
+  Object.assign(port, { waitLimits: createWaitLimits() });
   const routes = nodeRoutes(port as NodePort, {
     ...ROUTES,
     master: { ...MASTER, electionWaitMs },

@@ -41,3 +41,7 @@ export interface MasterCallResult extends Member {
 export interface MasterInfo extends Member {
   readonly epoch: number;
 }
+
+export function isSameMaster(a: MasterInfo | null, b: MasterInfo | null): boolean {
+  return a?.id === b?.id && a?.epoch === b?.epoch;
+}

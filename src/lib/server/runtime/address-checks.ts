@@ -2,9 +2,10 @@
 
 import { AddressCheck } from '../core/election/address-check.ts';
 import type { MembersConfig } from '../core/election/membership.ts';
+import { isSameMaster } from '../core/node-ports.ts';
 import { discardConnection } from '../replication/peer-fetch.ts';
 import { runProbes } from '../replication/run-probes.ts';
-import { isSameMaster, type NodeDriver } from './driver.ts';
+import type { NodeDriver } from './driver.ts';
 
 /** Checks the members' addresses periodically, until the node stops. */
 export async function keepCheckingAddresses(

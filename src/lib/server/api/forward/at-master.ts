@@ -73,6 +73,9 @@ export class AtMaster {
   #retry(context: RequestContext, request: RequestForMaster): Promise<void> {
     const { req, res } = context;
     const isWait = request.kind === 'wait';
+    // The master counts its own waits, but a master that hangs rejects none.
+    if (isWait && this.#port.core.activeMaster === null)
+      this.#port.waitLimits.forwarded.admit(context);
     const preference = isWait
       ? parsePrefer(req.headers.prefer)
       : (request.wait?.preference ?? null);

@@ -7,6 +7,7 @@
 
 import { READ_WAIT_MS } from '../../../protocol/limits.ts';
 import { HttpProblem } from '../../../protocol/problems.ts';
+import { CancelScope } from '../../../sdk/client/cancel-scope.ts';
 import type { ConfirmEnd } from '../../core/concerns/read-index.ts';
 import { parsePrefer } from '../../http/headers.ts';
 import { whenClosed } from '../../http/inbound/closed.ts';
@@ -23,8 +24,9 @@ import { type NodePort, requireMaster } from '../ports.ts';
 /**
  * Fetches the read index: the length of the master's log, after a leadership check; null if the master
  * changes or the node stops first. Rejects with an `HttpProblem` if no master returns it within `timeoutMs`.
+ * Never settles once `client` has ended.
  */
-export type MasterLength = (timeoutMs: number) => Promise<number | null>;
+export type MasterLength = (timeoutMs: number, client: CancelScope) => Promise<number | null>;
 
 /** How long a request waits, and its `Preference-Applied` header. */
 interface PreferredWait {
@@ -51,17 +53,26 @@ export async function getReadIndex(
   context: RequestContext,
 ): Promise<PreferredWait & { readonly length: number }> {
   const wait = parseReadWait(port, context);
+  let client: CancelScope | undefined;
   while (port.core.role !== 'master') {
     if (masterLength === null) {
       const detail =
         "a secondary cannot serve 'readConcern=linearizable': send this read to the master";
       throw new HttpProblem('bad-request', detail);
     }
-    const length = await masterLength(wait.deadline - port.now());
+    client ??= watchClient(context);
+    const length = await masterLength(wait.deadline - port.now(), client);
     if (length !== null) return { length, ...wait };
     if (port.stopping.aborted) throw new HttpProblem('shutting-down', 'this node is stopping');
   }
   return { length: await confirmReadIndex(port, wait.deadline, context), ...wait };
+}
+
+/** A scope that ends when the client disconnects. */
+function watchClient({ res }: RequestContext): CancelScope {
+  const client = new CancelScope([]);
+  whenClosed(res, () => client.close());
+  return client;
 }
 
 /**

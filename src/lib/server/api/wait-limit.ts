@@ -1,0 +1,36 @@
+/** Applies `MAX_WAITING` to the waits that the master's core does not count, such as those at other members. */
+
+import { whenClosed } from '../http/inbound/closed.ts';
+import type { RequestContext } from '../http/inbound/request-context.ts';
+import { toHttpProblem } from '../http/rejections.ts';
+
+/** Each kind has its own count, so that one kind cannot crowd out the other. */
+export type WaitLimits = Readonly<Record<'linearizable' | 'forwarded', WaitLimit>>;
+
+export function createWaitLimits(waitingMax = Number.POSITIVE_INFINITY): WaitLimits {
+  return { linearizable: new WaitLimit(waitingMax), forwarded: new WaitLimit(waitingMax) };
+}
+
+class WaitLimit {
+  readonly #limit: number;
+  readonly #waiting = new Set<RequestContext['res']>();
+
+  constructor(limit: number) {
+    this.#limit = limit;
+  }
+
+  /**
+   * Counts a request until its response closes or the result is disposed. Throws 503 `overloaded` at
+   * the limit.
+   */
+  admit({ res }: RequestContext): Disposable {
+    const limit = this.#limit;
+    if (this.#waiting.size >= limit)
+      throw toHttpProblem({ kind: 'rejected', problem: 'overloaded', limit });
+    const release = () => void this.#waiting.delete(res);
+    this.#waiting.add(res);
+    // The handler of a client that has disconnected may never return.
+    whenClosed(res, release);
+    return { [Symbol.dispose]: release };
+  }
+}
