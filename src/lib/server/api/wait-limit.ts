@@ -1,7 +1,7 @@
 /** Applies `MAX_WAITING` to the waits that the master's core does not count, such as those at other members. */
 
 import { whenClosed } from '../http/inbound/closed.ts';
-import type { RequestContext } from '../http/inbound/request-context.ts';
+import type { ReadContext } from '../http/inbound/request-context.ts';
 import { toHttpProblem } from '../http/rejections.ts';
 
 /** Each kind has its own count, so that one kind cannot crowd out the other. */
@@ -13,7 +13,7 @@ export function createWaitLimits(waitingMax = Number.POSITIVE_INFINITY): WaitLim
 
 class WaitLimit {
   readonly #limit: number;
-  readonly #waiting = new Set<RequestContext['res']>();
+  readonly #waiting = new Set<ReadContext['res']>();
 
   constructor(limit: number) {
     this.#limit = limit;
@@ -23,13 +23,12 @@ class WaitLimit {
    * Counts a request until its response closes or the result is disposed. Throws 503 `overloaded` at
    * the limit.
    */
-  admit({ res }: RequestContext): Disposable {
+  admit({ res }: ReadContext): Disposable {
     const limit = this.#limit;
     if (this.#waiting.size >= limit)
       throw toHttpProblem({ kind: 'rejected', problem: 'overloaded', limit });
     const release = () => void this.#waiting.delete(res);
     this.#waiting.add(res);
-    // The handler of a client that has disconnected may never return.
     whenClosed(res, release);
     return { [Symbol.dispose]: release };
   }

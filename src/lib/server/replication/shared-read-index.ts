@@ -6,6 +6,7 @@
 
 import type { CancelScope } from '../../sdk/client/cancel-scope.ts';
 import { isSameMaster, type MasterInfo } from '../core/node-ports.ts';
+import { buildDisconnectProblem } from '../http/inbound/closed.ts';
 import { onImmediate } from '../http/inbound/immediate-queue.ts';
 import { Coalescer } from '../wire/coalescer.ts';
 import {
@@ -49,7 +50,7 @@ export class SharedReadIndex {
     this.#electionWaitMs = electionWaitMs;
   }
 
-  /** Like `fetchReadIndex`, for one read. Never settles once `client` has ended. */
+  /** Like `fetchReadIndex`, for one read. Also rejects when `client` ends. */
   fetch(timeoutMs: number, client: CancelScope): Promise<number | null> {
     const now = this.#node.now();
     const master = this.#node.core.masterAt(now);
@@ -76,7 +77,7 @@ export class SharedReadIndex {
         isOver: false,
       };
       const timer = setTimeout(() => read.reject(buildTimeoutProblem(master)), waitMs);
-      client.onEnd(end);
+      client.onEnd(() => read.isOver || read.reject(buildDisconnectProblem()));
       this.#coalescer.add('', read);
     });
   }

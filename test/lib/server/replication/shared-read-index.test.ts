@@ -30,7 +30,12 @@ async function setUp(t: TestContext) {
   t.after(() => clients.close());
   return {
     responses,
-    read: (timeoutMs = NEVER_MS, client = clients) => shared.fetch(timeoutMs, client),
+    read(timeoutMs = NEVER_MS, client = clients) {
+      const reading = shared.fetch(timeoutMs, client);
+      // The end of the test rejects the reads that still wait.
+      reading.catch(() => {});
+      return reading;
+    },
     untilRequests: (count: number) => waitFor('the requests', () => responses.length === count),
     respond: (index: number, length: number) => responses[index]?.end(JSON.stringify({ length })),
     changeMaster() {
@@ -112,10 +117,11 @@ describe('SharedReadIndex', () => {
   it('keeps a request while one of its clients is connected, and then aborts it', async (t) => {
     const { read, untilRequests, respond, responses } = await setUp(t);
     const [first, second] = [new CancelScope([]), new CancelScope([])];
-    read(NEVER_MS, first);
+    const leaving = read(NEVER_MS, first);
     const staying = read();
     await untilRequests(1);
     first.close();
+    await assert.rejects(leaving, { problem: 'request-timeout' });
     respond(0, 1);
     assert.equal(await staying, 1);
     read(NEVER_MS, second);

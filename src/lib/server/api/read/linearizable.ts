@@ -14,6 +14,7 @@ import { whenClosed } from '../../http/inbound/closed.ts';
 import { positiveParameter } from '../../http/inbound/query.ts';
 import {
   type HeaderList,
+  type ReadContext,
   type RequestContext,
   sendJson,
 } from '../../http/inbound/request-context.ts';
@@ -23,8 +24,8 @@ import { type NodePort, requireMaster } from '../ports.ts';
 
 /**
  * Fetches the read index: the length of the master's log, after a leadership check; null if the master
- * changes or the node stops first. Rejects with an `HttpProblem` if no master returns it within `timeoutMs`.
- * Never settles once `client` has ended.
+ * changes or the node stops first. Rejects with an `HttpProblem` if no master returns it within `timeoutMs`,
+ * or if `client` ends.
  */
 export type MasterLength = (timeoutMs: number, client: CancelScope) => Promise<number | null>;
 
@@ -36,7 +37,7 @@ interface PreferredWait {
 }
 
 /** The wait of a request that has just arrived: from its `Prefer` header, or `READ_WAIT_MS`. */
-export function parseReadWait(port: NodePort, { req }: RequestContext): PreferredWait {
+export function parseReadWait(port: NodePort, { req }: ReadContext): PreferredWait {
   const preference = parsePrefer(req.headers.prefer);
   const waitMs = preference?.waitMs ?? READ_WAIT_MS;
   const applied = preference === null ? [] : ['Preference-Applied', preference.applied];
@@ -50,7 +51,7 @@ export function parseReadWait(port: NodePort, { req }: RequestContext): Preferre
 export async function getReadIndex(
   port: NodePort,
   masterLength: MasterLength | null,
-  context: RequestContext,
+  context: ReadContext,
 ): Promise<PreferredWait & { readonly length: number }> {
   const wait = parseReadWait(port, context);
   let client: CancelScope | undefined;
@@ -69,7 +70,7 @@ export async function getReadIndex(
 }
 
 /** A scope that ends when the client disconnects. */
-function watchClient({ res }: RequestContext): CancelScope {
+function watchClient({ res }: ReadContext): CancelScope {
   const client = new CancelScope([]);
   whenClosed(res, () => client.close());
   return client;
@@ -82,7 +83,7 @@ function watchClient({ res }: RequestContext): CancelScope {
 async function confirmReadIndex(
   port: NodePort,
   deadline: number,
-  { res }: RequestContext,
+  { res }: ReadContext,
 ): Promise<number> {
   const { length } = port.core;
   const master = requireMaster(port);

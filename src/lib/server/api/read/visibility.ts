@@ -34,6 +34,7 @@ export async function resolveReadConcern(
   concern: ReadConcern | 'linearizable',
 ): Promise<{ readonly concern: ReadConcern; readonly applied: HeaderList }> {
   if (concern !== 'linearizable') return { concern, applied: [] };
+  using _admission = port.waitLimits.linearizable.admit(context);
   const { length, deadline, applied } = await getReadIndex(port, masterLength, context);
   await requireVisible(port, context, { seq: length, concern: 'majority', deadline }, () => {
     const detail = `this node's commit index is ${port.core.committed}, and has not reached the read index ${length} yet`;

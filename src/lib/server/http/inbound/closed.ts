@@ -27,5 +27,9 @@ export function whenClosed(res: Reply, listener: () => void): void {
  * wait and a change: the client may have made a later change meanwhile, which this one would undo.
  */
 export function requireOpen(res: Reply): void {
-  if (isClosed(res)) throw new HttpProblem('request-timeout', 'the client has disconnected');
+  if (isClosed(res)) throw buildDisconnectProblem();
+}
+
+export function buildDisconnectProblem(): HttpProblem {
+  return new HttpProblem('request-timeout', 'the client has disconnected');
 }
