@@ -12,6 +12,7 @@ import {
   setFaults,
 } from '../../harness/support/http/client.ts';
 import { openRaw } from '../../harness/support/http/raw.ts';
+import { openReadStream } from '../../harness/support/http/read-stream.ts';
 import { type Member, startElected } from '../../harness/support/nodes/local.ts';
 import { processes } from '../../harness/support/nodes/processes.ts';
 import { SHORT_ELECTION_TIMEOUT } from '../../harness/support/nodes/timeouts.ts';
@@ -136,4 +137,13 @@ describe('MAX_WAITING at a member that is not the master', () => {
     assert.deepEqual([tail.status, (await read(member)).body], [200, ['one']]);
     await tail.body?.cancel();
   });
+});
+
+it('a line of POST /reads gets 503 if its node stops while it waits', async (t) => {
+  const [, , member] = await processes.startElected(t);
+  const stream = openReadStream(t, member);
+  const waiting = stream.send({ path: '/messages?minSeq=1', prefer: 'wait=600' });
+  await stream.read({ path: '/messages' });
+  await member.stop();
+  assert.match(`${(await stream.resultAt(waiting)).body.text}`, /shutting-down/);
 });

@@ -27,6 +27,19 @@ export const READ_CONCERN_BUGS: FeatureBugs = {
       guarantee: 'A read uses only a read index that was requested after it arrived',
     },
   },
+  'src/lib/server/api/read/read-lines.ts': {
+    'read concern: a line relies on the read index of an earlier line': {
+      text: 'url: path,',
+      replacement: "url: index === 0 ? path : path.replace('=linearizable', '=majority'),",
+      guarantee: 'Each line of `POST /reads` takes its own read index',
+    },
+  },
+  'src/lib/sdk/client/read/read-coalescer.ts': {
+    'read concern: a page of Next.js reads with a line, and is built only once': {
+      text: ' || isInRender()',
+      guarantee: 'A read in a render of Next.js never shares a request',
+    },
+  },
   'src/lib/sdk/client/client.ts': {
     'read concern: get is local': {
       text: 'resolveConcern(options)',

@@ -13,6 +13,7 @@ import { DOCUMENT } from '../../harness/openapi/document.ts';
 import { KEY_LENGTH_MAX } from '../../src/lib/protocol/appends/key-rules.ts';
 import * as wireLimits from '../../src/lib/protocol/limits.ts';
 import { PROBLEMS } from '../../src/lib/protocol/problems.ts';
+import * as lineLimits from '../../src/lib/protocol/reads/read-lines.ts';
 import * as apiLimits from '../../src/lib/server/api/limits.ts';
 import * as readLimits from '../../src/lib/server/api/read/limits.ts';
 import { mayTakeOver } from '../../src/lib/server/core/recovery/completeness.ts';
@@ -23,7 +24,11 @@ import { LOG_UNREAD_BYTES_MAX } from '../../src/lib/server/runtime/logging/logge
 const PROTOCOL = textOf('docs/reference/http-api.md');
 const LIMITS = textOf('docs/reference/limits.md');
 const limits = { ...httpLimits, ...wireLimits, ...replicationLimits, ...apiLimits, ...readLimits };
-const IN_SOURCES: Readonly<Record<string, unknown>> = { ...limits, LOG_UNREAD_BYTES_MAX };
+const IN_SOURCES: Readonly<Record<string, unknown>> = {
+  ...limits,
+  ...lineLimits,
+  LOG_UNREAD_BYTES_MAX,
+};
 const UNITS = { '': 1, ms: 1, s: 1000, KiB: 1024, MiB: 1024 ** 2 };
 /** Limits that the pages state without the name of their constant. */
 const LIMITS_IN_PROSE: readonly (readonly [RegExp, number])[] = [

@@ -36,7 +36,7 @@ export async function interceptConfirmations(
 }
 
 /** The `from` of each filtered read that has passed a proxy; 0 for a read of the whole log. */
-export function listReadStarts({ requests }: Awaited<ReturnType<typeof startProxy>>): number[] {
-  const reads = requests.filter(({ url }) => url?.includes('tags='));
-  return reads.map(({ url }) => Number(/from=(\d+)/.exec(`${url}`)?.[1] ?? 0));
+export function listReadStarts({ reads }: { readonly reads: readonly string[] }): number[] {
+  const filtered = reads.filter((path) => path.includes('tags='));
+  return filtered.map((path) => Number(/from=(\d+)/.exec(path)?.[1] ?? 0));
 }

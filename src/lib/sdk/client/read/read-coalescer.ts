@@ -25,7 +25,7 @@ import { DeclinedReads } from './declined-reads.ts';
 /** Reads are steady while they are at most this far apart, in ms. */
 const STREAM_IDLE_MS = 25;
 /** The reads become requests after this long without a byte, in ms. A node sends one every second while a line waits. */
-const SILENCE_MS = 2500;
+export const SILENCE_MS = 2500;
 /** The size of one batch. Many proxies accept 1 MiB. */
 const BATCH_CHARACTERS_MAX = 64 * 1024;
 const BATCH_LINES_MAX = OPEN_READ_LINES_MAX / 2;

@@ -66,6 +66,15 @@ for (const [version, how] of [
   [15, 'exposes its storage'],
   [16, 'is hidden by a wrapper'],
 ] as const) {
+  it(`concurrent reads end a static render if the fetch of Next.js ${how}`, async (t) => {
+    const { log, run } = await setUp(t, version);
+    await log.read();
+    const outside = log.get(1);
+    const reads = run({ end: END }, () => Promise.allSettled([log.get(1), log.read()]));
+    assert.deepEqual(await reads, Array(2).fill({ status: 'rejected', reason: END }));
+    assert.equal((await outside).seq, 1);
+  });
+
   it(`no cache can serve a request if the fetch of Next.js ${how}`, async (t) => {
     const { log, run, traced } = await setUp(t, version);
     const incrementalCache: string[] = [];

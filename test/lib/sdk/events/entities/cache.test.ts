@@ -42,8 +42,8 @@ describe('the cache', () => {
     const wallets = openWallets(clientOf([proxy]));
     await wallets.load('a');
     await wallets.decideAcross(['a', 'b'], () => null);
-    const requests = proxy.requests.filter(({ url }) => url?.includes('wallet%3Aa'));
-    assert.deepEqual(listReadStarts({ ...proxy, requests }), [1, 2502, 2502]);
+    const reads = proxy.reads.filter((path) => path.includes('wallet%3Aa'));
+    assert.deepEqual(listReadStarts({ reads }), [1, 2502, 2502]);
   });
 
   it('keeps the progress of an aborted first load', async (t) => {
