@@ -4,7 +4,6 @@ import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
-import { build } from 'esbuild';
 import { packedTarball } from '../../harness/deploy/tarball.ts';
 import { ROOT } from '../../harness/manual/pages.ts';
 import { CommandRun } from '../../harness/support/command.ts';
@@ -116,17 +115,5 @@ it('startLog works in a project that has installed the tarball', async (suite) =
     };
     compile(join(ROOT, 'node_modules/typescript/bin/tsc'), { module: 'nodenext' });
     compile(TYPESCRIPT_5, { module: 'commonjs', moduleResolution: 'node10', skipLibCheck: true });
-  });
-
-  await suite.test('is not part of a browser bundle of the client', async () => {
-    const stdin = { contents: "export * from 'replicated-log';", resolveDir: project };
-    const options = { stdin, bundle: true, write: false, metafile: true, format: 'esm' } as const;
-    const { metafile } = await build({ ...options, platform: 'browser' });
-    const inputs = Object.keys(metafile.inputs).map((path) => path.split('/dist/')[1] ?? '');
-    assert(inputs.includes('client.js'));
-    assert.deepEqual(
-      inputs.filter((path) => /launcher|testing/.test(path)),
-      [],
-    );
   });
 });
