@@ -1,6 +1,6 @@
 /** The process of an `Application` with entities. */
 import { serveCalls } from '../measure/application.ts';
-import { type CartSize, connectCarts } from './carts.ts';
+import { type CartShape, connectCarts } from './carts.ts';
 import { CLIENTS, type SystemName } from './clients.ts';
 import { type CommandSlice, runCommands } from './commands.ts';
 import { verifyBalance, type Wallets } from './wallets.ts';
@@ -14,7 +14,7 @@ const CALLS = {
   runCommands: (name: SystemName, slice: CommandSlice) => runCommands(clients[name].charge, slice),
   verifyBalance: (name: SystemName, id: string, charges: number) =>
     verifyBalance(clients[name], id, charges),
-  verifyCart: (url: string, size: CartSize) => connectCarts(url).verify(size),
+  verifyCart: (url: string, shape: CartShape) => connectCarts(url).verify(shape),
 };
 
 export type Calls = typeof CALLS;

@@ -15,7 +15,9 @@ const MIB = 2 ** 20;
 /** Each is also the id of its wallet. */
 const HISTORY_LENGTHS = [settings.messages / 10, settings.messages];
 const CART_EVENTS = settings.isQuick ? 5000 : 10_000;
-const CART_SIZES = [200, 5000].map((items) => ({ items, events: CART_EVENTS }));
+const CART_SHAPES = [200, 5000].flatMap((items) =>
+  (['Map', 'object'] as const).map((collection) => ({ collection, items, events: CART_EVENTS })),
+);
 
 /** A row of the table. `load` also verifies the state. */
 interface Subject {
@@ -29,17 +31,17 @@ export const entityLoad: Scenario = {
   async run() {
     const system = await startSystem('entities');
     for (const length of HISTORY_LENGTHS) await system.wallets.create(`${length}`, length);
-    for (const size of CART_SIZES) await connectCarts(system.url).create(size);
+    for (const shape of CART_SHAPES) await connectCarts(system.url).create(shape);
     const wallets = HISTORY_LENGTHS.map(
       (length): Subject => ({
         label: `${numberText(length)} events`,
         load: (application) => application.call('verifyBalance', system.name, `${length}`, length),
       }),
     );
-    const carts = CART_SIZES.map(
-      (size): Subject => ({
-        label: `${numberText(size.events)} events, ${numberText(size.items)} items in the state`,
-        load: (application) => application.call('verifyCart', system.url, size),
+    const carts = CART_SHAPES.map(
+      (shape): Subject => ({
+        label: `${numberText(shape.events)} events, ${numberText(shape.items)} items in one ${shape.collection}`,
+        load: (application) => application.call('verifyCart', system.url, shape),
       }),
     );
     const samples = await interleave([...wallets, ...carts], settings.repeats, (subject) =>

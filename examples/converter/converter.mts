@@ -5,7 +5,7 @@ import { type EventInput, EventLog, event, type Job } from 'replicated-log/event
 
 type Id = { id: string };
 type Task = Id & { queue: string };
-type State = { status: string; pages: number; texts: Record<number, string>; result?: string };
+type State = { status: string; pages: number; texts: Map<number, string>; result?: string };
 export interface Tools {
   convertPage(id: string, page: number, signal: AbortSignal): Promise<string>;
   merge(texts: string[], signal: AbortSignal): Promise<string>;
@@ -29,12 +29,12 @@ export function openConverter(log: ReplicatedLogClient, tools: Tools) {
   const documents = events.entity({
     tags: (id) => tagDocument({ id }),
     beginsWith: 'uploaded',
-    initial: (): State => ({ status: 'unknown', pages: 0, texts: {} }),
+    initial: (): State => ({ status: 'unknown', pages: 0, texts: new Map() }),
     evolve(state, e) {
       if (e.type === 'uploaded') return { ...state, status: 'queued', pages: e.pages };
       if (e.type === 'started') return { ...state, status: 'running' };
       if (e.type === 'ended') return { ...state, status: e.status, result: e.result ?? '' };
-      if (e.type === 'converted') state.texts[e.page] = e.text;
+      if (e.type === 'converted') state.texts.set(e.page, e.text);
       return state;
     },
   });
@@ -61,10 +61,10 @@ export function openConverter(log: ReplicatedLogClient, tools: Tools) {
 
   const finishPage = ({ id, queue, page }: Task & { page: number }, text: string) =>
     documents.decide(id, (state) => {
-      if (isOver(state) || page in state.texts) return null;
+      if (isOver(state) || state.texts.has(page)) return null;
       const converted = { type: 'converted', id, page, text } as const;
-      const texts = Object.values({ ...state.texts, [page]: text }); // in the order of the pages
-      if (texts.length !== state.pages) return converted;
+      if (state.texts.size + 1 !== state.pages) return converted;
+      const texts = Array.from({ length: state.pages }, (_, i) => state.texts.get(i + 1) ?? text);
       return [converted, { type: 'merge-due', id, queue, texts }];
     });
 

@@ -32,7 +32,8 @@ async function route({ method, url = '' }: IncomingMessage, response: ServerResp
   response.on('close', () => closed.abort());
   response.setHeader('content-type', 'text/event-stream');
   for await (const state of converter.watch(id, closed.signal)) {
-    response.write(`data: ${JSON.stringify(state)}\n\n`);
+    const texts = Object.fromEntries(state.texts); // JSON.stringify turns a Map into {}
+    response.write(`data: ${JSON.stringify({ ...state, texts })}\n\n`);
     if (!isActive(state)) break;
   }
   return response.end();

@@ -19,7 +19,7 @@ export const JOB_LIFE_BUGS: FeatureBugs = {
       guarantee: 'A cancellation aborts a running job',
     },
     'job life: a page that runs again is recorded again': {
-      text: '|| page in state.texts',
+      text: '|| state.texts.has(page)',
       guarantee: 'A join happens once',
     },
     'job life: a viewer waits only for events': {

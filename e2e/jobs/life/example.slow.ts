@@ -45,7 +45,7 @@ describe('the converter', { concurrency: true }, () => {
       assert.equal(await send('PUT', 'a?queue=bulk&pages=2'), status);
     assert.match(
       await watch('a'),
-      /"status":"done".*"result":"Text of page 1.\\nText of page 2."}\n\n$/,
+      /"status":"done".*"texts":{"1":"Text of page 1.","2":"Text of page 2."},"result":"Text of page 1.\\nText of page 2."}\n\n$/,
     );
     assert.match(await watch('b'), /^data: {"status":"unknown".*\n\n$/);
     for (const id of ['a', 'b']) assert.equal(await send('DELETE', id), 409);

@@ -74,7 +74,7 @@ describe('status and result', { concurrency: true }, () => {
       assert.equal((await load(id))?.result, 'p1,p2,p3');
     }
     await awaitStatus('d1', 'unknown');
-    assert.deepEqual(await load('d1'), { status: 'unknown', pages: 0, texts: {} });
+    assert.deepEqual(await load('d1'), { status: 'unknown', pages: 0, texts: new Map() });
     assert.equal(await web.cancel('d1'), null);
   });
 
