@@ -24,6 +24,8 @@ export const settings = {
   isQuick,
   /** Names of the scenarios to run; empty for all. */
   only: (env.ONLY ?? '').split(/[\s,]+/).filter((name) => name !== ''),
+  /** Limits `features` and `entities` to the rows whose label matches. A whole run has all rows. */
+  rows: new RegExp((env.ONLY && env.ROWS) ?? ''),
   /** Whether to benchmark Redis, Postgres, etcd, NATS, Celery and Bun as well. */
   withPeers: isOn('PEERS'),
   /** Whether `large-log` also measures a log with ten times as many messages. */
@@ -45,5 +47,5 @@ export const settings = {
   /** Repetitions of measurements that do not use slices, such as startup time. */
   repeats: isQuick ? 2 : 3,
   /** A scenario that takes longer fails. */
-  scenarioMs: isOn('TENFOLD') ? 1_800_000 : 600_000,
+  scenarioMs: isOn('TENFOLD') ? 1_800_000 : 900_000,
 } as const;

@@ -21,6 +21,8 @@ export type ReadConcern = 'linearizable' | 'local';
 /** A short closed loop. It ends after `ms` or `callsMax` calls, whichever is first. */
 export interface Slice {
   readonly callers: number;
+  /** Limits the unmeasured calls after each caller's first. */
+  readonly leadInMs: number;
   readonly ms: number;
   readonly callsMax: number;
 }

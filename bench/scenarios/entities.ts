@@ -19,6 +19,11 @@ import type { Scenario } from './scenario.ts';
 const REPETITIONS = settings.isQuick ? 1 : 3;
 const SLICE_MS = settings.isQuick ? 200 : 1000;
 const PROCESSES = 3;
+const RATIOS: readonly (readonly [SystemName, SystemName])[] = [
+  ['entities', 'Emmett'],
+  ['with ids', 'Emmett'],
+  ['entities', 'plain SQL'],
+];
 
 /** `callers` and `limit` apply to each process. */
 interface Workload extends Omit<CommandSlice, 'ids'> {
@@ -67,9 +72,10 @@ export const entities: Scenario = {
       for (const application of applications) await application.call('connect', name, system.url);
       systems.push(system);
     }
-    const compared: SystemName[] = names.includes('Emmett') ? ['entities', 'with ids'] : [];
+    const compared = RATIOS.filter(([, peer]) => names.includes(peer));
     const rows: Cell[][] = [];
     for (const [label, workload] of Object.entries(ROWS)) {
+      if (!settings.rows.test(label)) continue;
       const samples = await interleave(systems, REPETITIONS, (system) =>
         runSlice(system, applications, workload),
       );
@@ -78,8 +84,8 @@ export const entities: Scenario = {
           .flatMap(([system, repetitions]) => (system.name === name ? repetitions : []))
           .map((sample) => sample[field]);
       const rates = names.map((name) => median(list(name, 'perSecond')));
-      const ratios = compared.map((name) =>
-        computeRatios(list(name, 'perSecond'), list('Emmett', 'perSecond')),
+      const ratios = compared.map(([name, peer]) =>
+        computeRatios(list(name, 'perSecond'), list(peer, 'perSecond')),
       );
       rows.push([label, ...rates, ...ratios]);
       if (workload.processes > 1) {
@@ -87,7 +93,7 @@ export const entities: Scenario = {
         rows.push(['their longest wait, ms', ...waitsMs, ...compared.map(() => null)]);
       }
     }
-    const columns = ['commands/s', ...names, ...compared.map((name) => `${name} to Emmett`)];
+    const columns = ['commands/s', ...names, ...compared.map((pair) => pair.join(' to '))];
     return { tables: [{ title: entities.shows, columns, rows }] };
   },
 };

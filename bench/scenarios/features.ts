@@ -18,8 +18,15 @@ import type { Context, Scenario } from './scenario.ts';
 
 const REPETITIONS = settings.isQuick ? 1 : 5;
 /** The limit of calls keeps the small logs small. */
-const SLICE = settings.isQuick ? { ms: 30, callsMax: 128 } : { ms: 100, callsMax: 1000 };
-const WARM_UP = settings.isQuick ? SLICE : { ms: 300, callsMax: 3000 };
+const SLICE = settings.isQuick
+  ? { leadInMs: 0, ms: 30, callsMax: 128 }
+  : { leadInMs: 200, ms: 100, callsMax: 1000 };
+const WARM_UP = settings.isQuick ? SLICE : { ...SLICE, ms: 300, callsMax: 3000 };
+/**
+ * The nodes and the client need about 700 single calls to optimize a feature's code, which is seconds
+ * for a job. The first row of each feature makes them, and the other rows share its nodes.
+ */
+const FIRST_WARM_UP = settings.isQuick ? SLICE : { ...SLICE, ms: 4000, callsMax: 700 };
 
 /** A feature on one deployment. */
 interface Run {
@@ -34,7 +41,9 @@ export const features: Scenario = {
   name: 'features',
   shows: `each feature on one node and on three members, with a small log and one of ${numberText(LARGE_LOG_MESSAGES)} messages`,
   async run({ peers }) {
-    const all = await listFeatures(peers);
+    const all = (await listFeatures(peers)).filter(({ name, through }) =>
+      settings.rows.test(`${name} ${through}`),
+    );
     const deployments = await startDeployments();
     const rows: Cell[][] = [];
     for (const group of Map.groupBy(all, ({ name }) => name).values())
@@ -70,7 +79,8 @@ async function measureRows(
     runs.filter((run) => run.callerCounts.includes(callers)).map((run) => ({ run, callers })),
   );
   const samples = await interleave(cells, REPETITIONS, async ({ run, callers }, isWarmUp) => {
-    const slice = { callers, ...(isWarmUp ? WARM_UP : SLICE) };
+    const warmUp = run.feature === group[0] && callers === 1 ? FIRST_WARM_UP : WARM_UP;
+    const slice = { callers, ...(isWarmUp ? warmUp : SLICE) };
     const { calls, meanMs } = await run.session.runSlice(slice);
     run.calls += calls;
     return meanMs;

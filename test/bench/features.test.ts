@@ -11,8 +11,15 @@ const READ = { name: 'read', through: 'etcd' };
 test("a slice counts each caller's first call, but omits its time", async () => {
   const started = new Set<number>();
   const call = async (caller: number) => (started.size < started.add(caller).size ? 1000 : 2);
-  const result = await runCallers(call, { callers: 3, ms: Infinity, callsMax: 10 });
+  const result = await runCallers(call, { callers: 3, leadInMs: 0, ms: Infinity, callsMax: 10 });
   assert.deepEqual(result, { calls: 13, meanMs: 2 });
+});
+
+test('a slice omits the time of the requests before a client opens its stream', async () => {
+  let calls = 0;
+  const call = async () => (++calls <= 12 ? 1000 : 2);
+  const slice = { callers: 1, leadInMs: Infinity, ms: Infinity, callsMax: 10 };
+  assert.deepEqual(await runCallers(call, slice), { calls: 26, meanMs: 2 });
 });
 
 test('a message that does not arrive fails its call', async () => {
