@@ -10,7 +10,7 @@ import { HttpProblem } from '../../../protocol/problems.ts';
 import { CancelScope } from '../../../sdk/client/cancel-scope.ts';
 import type { ConfirmEnd } from '../../core/concerns/read-index.ts';
 import { parsePrefer } from '../../http/headers.ts';
-import { whenClosed } from '../../http/inbound/closed.ts';
+import { buildDisconnectProblem, whenClosed } from '../../http/inbound/closed.ts';
 import { positiveParameter } from '../../http/inbound/query.ts';
 import {
   type HeaderList,
@@ -87,12 +87,18 @@ async function confirmReadIndex(
 ): Promise<number> {
   const { length } = port.core;
   const master = requireMaster(port);
-  const end = await new Promise<ConfirmEnd>((resolve, reject) => {
-    const wait = master.confirmRead(deadline, port.now(), resolve);
-    port.after();
-    if ('kind' in wait) reject(toHttpProblem(wait));
-    else whenClosed(res, () => master.cancelRead(wait));
-  });
+  const { promise, resolve, reject } = Promise.withResolvers<ConfirmEnd>();
+  const wait = master.confirmRead(deadline, port.now(), resolve);
+  port.after();
+  if ('kind' in wait) throw toHttpProblem(wait);
+  const cancel = () => {
+    master.cancelRead(wait);
+    reject(buildDisconnectProblem());
+  };
+  whenClosed(res, cancel);
+  const end = await promise;
+  // A cancellation searches all pending reads.
+  res.removeListener('close', cancel);
   if (end === 'confirmed') return length;
   if (end === 'stopping') throw new HttpProblem('shutting-down', 'this node is stopping');
   throw new HttpProblem(

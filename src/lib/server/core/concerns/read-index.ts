@@ -27,6 +27,8 @@ export interface ReadWait {
 export class ReadIndex {
   /** In arrival order, so check ids and lengths never decrease. */
   #waits: ReadWait[] = [];
+  /** Each new read asks for the earliest deadline, so it is cached; null after a wait has left. */
+  #nextDeadline: number | null = null;
 
   /** The number of pending reads. */
   get waiting(): number {
@@ -35,19 +37,22 @@ export class ReadIndex {
 
   /** The earliest deadline; Infinity if there is none. */
   get nextDeadline(): number {
-    return this.#waits.reduce(
+    this.#nextDeadline ??= this.#waits.reduce(
       (at, { deadline }) => Math.min(at, deadline),
       Number.POSITIVE_INFINITY,
     );
+    return this.#nextDeadline;
   }
 
   add(wait: ReadWait): void {
+    this.#nextDeadline = Math.min(this.nextDeadline, wait.deadline);
     this.#waits.push(wait);
   }
 
   /** Removes the wait of a client that has disconnected. */
   cancel(wait: ReadWait): void {
     this.#waits = this.#waits.filter((other) => other !== wait);
+    this.#nextDeadline = null;
   }
 
   /**
@@ -60,7 +65,7 @@ export class ReadIndex {
       checkId > confirmedId || length > committed;
     const count = this.#waits.findIndex(isPending);
     const confirmed = this.#waits.splice(0, count < 0 ? this.#waits.length : count);
-    for (const wait of confirmed) wait.onEnd('confirmed');
+    this.#end(confirmed, 'confirmed');
   }
 
   /** Ends the waits whose deadline has passed. */
@@ -68,11 +73,16 @@ export class ReadIndex {
     const expired = this.#waits.filter(({ deadline }) => deadline <= now);
     if (expired.length === 0) return;
     this.#waits = this.#waits.filter(({ deadline }) => deadline > now);
-    for (const wait of expired) wait.onEnd('timeout');
+    this.#end(expired, 'timeout');
   }
 
   /** Ends all waits with this outcome. */
   endAll(end: ConfirmEnd): void {
-    for (const wait of this.#waits.splice(0)) wait.onEnd(end);
+    this.#end(this.#waits.splice(0), end);
+  }
+
+  #end(removed: readonly ReadWait[], end: ConfirmEnd): void {
+    if (removed.length > 0) this.#nextDeadline = null;
+    for (const wait of removed) wait.onEnd(end);
   }
 }

@@ -18,6 +18,7 @@ import {
   READ_RESULT_BYTES_MAX,
 } from '../../../../../src/lib/protocol/reads/read-lines.ts';
 import { MatchEncoder } from '../../../../../src/lib/server/api/read/encoders.ts';
+import { IN_FLIGHT_REQUESTS_MAX } from '../../../../../src/lib/server/http/limits.ts';
 import {
   memoryBudget,
   sizeMemoryBudget,
@@ -171,6 +172,18 @@ describe('a node declines a line', () => {
     assert.deepEqual(new Set(outcomes), new Set([200, 'overloaded']));
     await waitFor('the budget to be released', () => memoryBudget.responses.used === 0);
   });
+});
+
+it('lines that are cancelled while they await their read index stop counting at the node', async (t) => {
+  const [, master] = await startElected(t);
+  await setFaults(master, { partitionMs: 600_000 });
+  const stream = openReadStream(t, master);
+  const indexes = range(0, IN_FLIGHT_REQUESTS_MAX);
+  stream.send(...indexes.flatMap((left) => [LINEARIZABLE, { left }]));
+  await waitFor(
+    'a served line',
+    async () => (await stream.read({ path: '/messages' })).status === 200,
+  );
 });
 
 describe('POST /reads', () => {
