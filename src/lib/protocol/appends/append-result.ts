@@ -50,6 +50,11 @@ export function parseProblemName({ type }: ResultBody): string | null {
 
 /** The value of a header of a result. `name` is in lower case. */
 export function findHeader({ headers = [] }: AppendResult, name: string): string | null {
-  const index = headers.findIndex((item, at) => at % 2 === 0 && `${item}`.toLowerCase() === name);
-  return index < 0 ? null : (headers[index + 1] ?? null);
+  for (let at = 0; at < headers.length; at += 2) {
+    const candidate = `${headers[at]}`;
+    // Each read looks up several headers, and comparing lengths saves most conversions.
+    if (candidate.length === name.length && candidate.toLowerCase() === name)
+      return headers[at + 1] ?? null;
+  }
+  return null;
 }

@@ -4,6 +4,8 @@
  */
 import type { DeclineReason } from '../../../protocol/reads/read-lines.ts';
 
+/** Escaping a longer result can cost more than a request, so such a read counts as declined. */
+const RESULT_CHARACTERS_MAX = 16 * 1024;
 /** The number of paths that are remembered as too large. The oldest is forgotten first. */
 const PATHS_MAX = 256;
 /** The number of reads that are sent as requests after a decline. It doubles while lines are declined in a row. */
@@ -25,8 +27,9 @@ export class DeclinedReads {
     return true;
   }
 
-  noteServed(): void {
-    this.#nextSkip = SKIPPED_READS_MIN;
+  noteServed(path: string, characters: number): void {
+    if (characters > RESULT_CHARACTERS_MAX) this.noteDeclined(path, 'too-large');
+    else this.#nextSkip = SKIPPED_READS_MIN;
   }
 
   noteDeclined(path: string, reason: DeclineReason | undefined): void {

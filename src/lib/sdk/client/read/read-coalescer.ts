@@ -2,7 +2,11 @@
  * Coalesces the small reads of one turn of the event loop into lines of `POST /reads` to one node. Steady traffic
  * keeps that request open as a read stream. A read has no effect, so after any failure the caller sends it as a `GET`.
  */
-import { type AppendResult, readResultLine } from '../../../protocol/appends/append-result.ts';
+import {
+  type AppendResult,
+  findHeader,
+  readResultLine,
+} from '../../../protocol/appends/append-result.ts';
 import { encodeLines } from '../../../protocol/appends/bulk-request.ts';
 import { readLines } from '../../../protocol/outbound/chunks.ts';
 import {
@@ -178,10 +182,8 @@ export class ReadCoalescer {
     }
   }
 
-  #settle(
-    { line: { path }, resolve }: PendingRead,
-    { status, headers = [], body }: AppendResult,
-  ): void {
+  #settle({ line: { path }, resolve }: PendingRead, result: AppendResult): void {
+    const { status, body } = result;
     const { text, reason } = body as ReadResultBody;
     this.#lastActiveAt = performance.now();
     if (status === DECLINED_STATUS || typeof text !== 'string') {
@@ -189,11 +191,8 @@ export class ReadCoalescer {
       resolve(null);
       return;
     }
-    this.#declined.noteServed();
-    const values = new Map<string, string>();
-    for (let at = 0; at < headers.length; at += 2)
-      values.set(String(headers[at]).toLowerCase(), String(headers[at + 1]));
-    const get = (name: string) => values.get(name) ?? null;
+    this.#declined.noteServed(path, text.length);
+    const get = (name: string) => findHeader(result, name);
     resolve({ url: this.#url + path, status, ok: status < 300, headers: { get }, bodyText: text });
   }
 }

@@ -18,9 +18,15 @@ describe('DeclinedReads', () => {
       return countSkipped(declined);
     };
     assert.deepEqual(range(1, 7).map(decline), [8, 16, 32, 64, 128, 256, 256]);
-    declined.noteServed();
+    declined.noteServed('/a', 16_384);
     assert.equal(decline(), 8);
     assert.equal(declined.skips('/a'), false);
+  });
+
+  it('treats a result above 16,384 characters as too large', () => {
+    const declined = new DeclinedReads();
+    declined.noteServed('/a', 16_385);
+    assert.deepEqual([countSkipped(declined), declined.skips('/a')], [8, true]);
   });
 
   it('remembers the last 256 paths that were too large', () => {
