@@ -42,6 +42,8 @@ export abstract class LineStreamRequest {
   readonly #lines: LineSplitter;
   /** Written at the end of this turn of the event loop. */
   #output = '';
+  /** Counts a large output in the budget from its creation, because many requests may build theirs in one turn. */
+  #reservation: Reservation | null = null;
   /** False after the end of the body, or an invalid line. */
   #isReading = true;
   /**
@@ -145,20 +147,23 @@ export abstract class LineStreamRequest {
   protected write(line: string): void {
     if (this.#output === '') onImmediate(() => this.#flush());
     this.#output += line;
+    if (this.#reservation !== null) this.#reservation.add(line.length);
+    else if (this.#output.length > BUFFER_FREE_BYTES) {
+      this.#reservation = new Reservation(this.context.res, memoryBudget.responses);
+      this.#reservation.add(this.#output.length);
+    }
   }
 
   #flush(): void {
     const { res } = this.context;
     const output = this.#output;
     if (output === '' || res.writableEnded) return;
+    const reservation = this.#reservation;
     this.#output = '';
+    this.#reservation = null;
     if (!res.headersSent) writeHead(res, 200, RESULT_HEADERS);
-    if (output.length <= BUFFER_FREE_BYTES) res.write(output);
-    else {
-      const reservation = new Reservation(res, memoryBudget.responses);
-      reservation.add(output.length);
-      res.write(output, () => reservation.release());
-    }
+    if (reservation === null) res.write(output);
+    else res.write(output, () => reservation.release());
     if (!this.#isReading && this.openLines === 0) this.end();
   }
 

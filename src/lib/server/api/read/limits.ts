@@ -33,3 +33,5 @@ export const PREPARE_ATTEMPTS_MAX = 3;
 export const READS_TURN_MS = 5;
 /** How often a `last=N` read checks whether the node knows the end of the cluster's log, in ms. */
 export const LAST_N_POLL_MS = 50;
+/** The number of lines of `POST /reads` that a node serves at once. Each takes a few KiB of the heap. */
+export const RUNNING_READ_LINES_MAX = 8192;

@@ -18,7 +18,7 @@ import {
   READ_RESULT_BYTES_MAX,
 } from '../../../../../src/lib/protocol/reads/read-lines.ts';
 import { MatchEncoder } from '../../../../../src/lib/server/api/read/encoders.ts';
-import { IN_FLIGHT_REQUESTS_MAX } from '../../../../../src/lib/server/http/limits.ts';
+import { RUNNING_READ_LINES_MAX } from '../../../../../src/lib/server/api/read/limits.ts';
 import {
   memoryBudget,
   sizeMemoryBudget,
@@ -178,7 +178,7 @@ it('lines that are cancelled while they await their read index stop counting at 
   const [, master] = await startElected(t);
   await setFaults(master, { partitionMs: 600_000 });
   const stream = openReadStream(t, master);
-  const indexes = range(0, IN_FLIGHT_REQUESTS_MAX);
+  const indexes = range(0, RUNNING_READ_LINES_MAX);
   stream.send(...indexes.flatMap((left) => [LINEARIZABLE, { left }]));
   await waitFor(
     'a served line',
