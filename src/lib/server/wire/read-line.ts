@@ -19,7 +19,9 @@ export function parseReadLine(line: Uint8Array): ParsedReadLine {
   const { path, accept = JSON_TYPE, prefer, ...rest } = Object(parseJson(line));
   const match = typeof path === 'string' ? READ_PATH.exec(path) : null;
   if (match === null)
-    throw badLine("'path' must be /messages or /messages/{seq}, with an optional query");
+    throw badLine(
+      "'path' must be /messages or /messages/{seq}, with an optional query; or send only 'left', an index",
+    );
   const [unknown] = Object.keys(rest);
   if (unknown !== undefined)
     throw badLine(`unknown field '${unknown.slice(0, 100)}'; known fields: path, accept, prefer`);
