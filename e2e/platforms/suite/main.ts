@@ -1,5 +1,6 @@
 /** The platform suite. It uses only the installed package, and no shell or signal that Windows lacks. */
 import './responses.ts';
+import './reads.ts';
 import './workers.ts';
 import './events.ts';
 import './entities.ts';
