@@ -18,6 +18,8 @@ const PAUSE_MS = 50;
 export class Cutter {
   /** The number of responses that were cut. */
   count = 0;
+  /** The number of `POST /reads` requests that have reached a node. */
+  sharedReads = 0;
   #armed: { request: RegExp; cut: Cut } | null = null;
 
   /** Cuts the response to the next request that matches, at any of the relays. */
@@ -38,7 +40,9 @@ export class Cutter {
     proxy.on('error', () => {}).on('close', () => node.destroy());
     node.on('error', () => proxy.destroy());
     proxy.on('data', (chunk: Buffer) => {
-      if (!this.#armed?.request.test(chunk.toString('latin1'))) return;
+      const text = chunk.toString('latin1');
+      if (text.startsWith('POST /reads')) this.sharedReads += 1;
+      if (!this.#armed?.request.test(text)) return;
       this.#cutResponse(proxy, node, this.#armed.cut);
       this.#armed = null;
     });

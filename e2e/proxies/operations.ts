@@ -151,6 +151,16 @@ export const OPERATIONS: Record<string, Operation> = {
     mayFail: true,
     run: async ({ log }) => assert.equal((await log.get(1)).message, TEXT),
   },
+  'concurrent reads': {
+    request: /^POST \/reads/,
+    async run({ log, direct }) {
+      const getAll = (client: ReplicatedLogClient) =>
+        Promise.all(range(1, 5).map((seq) => client.get(seq)));
+      // A client shares requests only after a response from a node.
+      await log.get(1);
+      assert.deepEqual(await getAll(log), await getAll(direct));
+    },
+  },
   readAll: readingAll({}),
   'readAll with last': readingAll({ last: 150 }),
   'readAll with since and until': readingAll({ since: new Date(0), until: new Date(4e12) }),
