@@ -1,13 +1,12 @@
 /** The JavaScript client in a web app whose server proxies requests to the nodes. */
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { build } from 'esbuild';
 import { messages, setFaults } from '../../harness/support/http/client.ts';
 import { processes } from '../../harness/support/nodes/processes.ts';
 import { waitFor } from '../../harness/support/wait.ts';
 import { browserTest, open, skip } from '../../harness/ui/browser/browser.ts';
 import { AFTER_KEY } from '../../src/lib/protocol/appends/bulk-request.ts';
+import { bundle } from './bundle.ts';
 import { startByPath } from './proxy.ts';
 
 /** The web app's script. It deletes `randomUUID`, which is unavailable without HTTPS. */
@@ -34,23 +33,9 @@ let log;
 globalThis.append = (url, text, waitMs) => (log ??= new ReplicatedLogClient({ nodes: [url] })).append(text, { w: 2, waitMs });
 `;
 
-/** Bundles the script. Fails if it imports a module that browsers do not have. */
-async function bundled(contents = PROGRAM): Promise<string> {
-  const src = join(import.meta.dirname, '../../src');
-  const { outputFiles } = await build({
-    stdin: { contents, resolveDir: src },
-    bundle: true,
-    platform: 'browser',
-    format: 'esm',
-    write: false,
-    logLevel: 'silent',
-  });
-  return outputFiles[0]?.text ?? '';
-}
-
 describe('the client in a browser', () => {
   it('bundles without Node built-ins', async () => {
-    assert.doesNotMatch(await bundled(), /(?:from|import|require)[ (]*["']node:/);
+    assert.doesNotMatch(await bundle(PROGRAM), /(?:from|import|require)[ (]*["']node:/);
   });
 
   describe('at another origin', { skip }, () => {
@@ -59,7 +44,7 @@ describe('the client in a browser', () => {
       await setFaults(s1, { errorRate: 1 });
       // The master allows the origin of its secondary. Unlike the web UI, this page has no CSP.
       const page = await open(t, { url: `${s1.url}/livez` }, { tolerated: /favicon/ });
-      await page.evaluate(await bundled(APPENDER));
+      await page.evaluate(await bundle(APPENDER));
       const ordered = page.waitForResponse((response) => AFTER_KEY in response.request().headers());
       for (const text of ['a', 'b']) {
         await page.evaluate(`void append('${master.url}', '${text}')`);
@@ -78,7 +63,7 @@ describe('the client in a browser', () => {
       const nodes = { log: before.master };
       const { url } = await startByPath(t, nodes, '<!doctype html><link rel="icon" href="data:,">');
       const page = await open(t, { url }, { tolerated: /Failed to load resource|keeps retrying/ });
-      await page.evaluate(await bundled(APPENDER));
+      await page.evaluate(await bundle(APPENDER));
       await page.evaluate(`void append('${url}/log', 'a')`);
       await page.evaluate(`append('${url}/log', 'placed', 0)`);
       nodes.log = after.master;
@@ -88,7 +73,7 @@ describe('the client in a browser', () => {
 
     browserTest('appends, reads, tails, and warns about an unreachable node', async (t) => {
       const { master, s1 } = await processes.startCluster(t);
-      const html = `<!doctype html><link rel="icon" href="data:,"><script type="module">${await bundled()}</script>`;
+      const html = `<!doctype html><link rel="icon" href="data:,"><script type="module">${await bundle(PROGRAM)}</script>`;
       const { url } = await startByPath(t, { master, s1 }, html);
       const tolerated = /Failed to load resource.*(412|nobody)|append\(\) keeps retrying/;
       const page = await open(t, { url }, { tolerated });
