@@ -2,12 +2,13 @@
 import assert from 'node:assert/strict';
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { it } from 'node:test';
+import { it, type TestContext } from 'node:test';
 import { packedTarball } from '../../harness/deploy/tarball.ts';
 import { findExcerpt } from '../../harness/manual/excerpts.ts';
 import { ROOT } from '../../harness/manual/pages.ts';
 import { CommandRun } from '../../harness/support/command.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
+import { startProxy } from '../../harness/support/http/http-proxy.ts';
 import { freePort } from '../../harness/support/nodes/port.ts';
 import { processes } from '../../harness/support/nodes/processes.ts';
 import { USER_ENV } from '../../harness/support/user-env.ts';
@@ -25,6 +26,9 @@ const COMMAND_MS_MAX = 600_000;
 const BOOKED = { type: 'booked', seat: 'a1' };
 /** After an edit, the browser requests the page again with these headers. */
 const HOT_RELOAD = { rsc: '1', 'next-hmr-refresh': '1' };
+/** What `countLikes` returns after each of three likes, and what a cache of it returns. */
+const CURRENT = ['1,1,1', '2,2,2', '3,3,3'];
+const CACHED = ['1,1,1', '1,1,1', '1,1,1'];
 
 it('a Next.js application that has installed the tarball', async (suite) => {
   const project = newDirectory(suite);
@@ -41,10 +45,10 @@ it('a Next.js application that has installed the tarball', async (suite) => {
   await build('.');
 
   const master = await processes.startRecovered(suite, []);
-  const serve = async (command: 'start' | 'dev', app: string) => {
+  const serve = async (command: 'start' | 'dev', app: string, env = {}) => {
     const port = String(await freePort());
     const line = [...NEXT, command, app, '-H', '127.0.0.1', '-p', port];
-    const server = start(line, { LOG_URL: master.url });
+    const server = start(line, { LOG_URL: master.url, ...env });
     await waitFor('Next.js to listen', () => server.output.includes('Ready'));
     const url = `http://127.0.0.1:${port}`;
     const render = async (path: string, headers = {}) =>
@@ -58,6 +62,33 @@ it('a Next.js application that has installed the tarball', async (suite) => {
     const response = await fetch(url + path, request);
     assert.equal(response.status, 200, server.errors);
     return response.json();
+  };
+
+  /** Starts a further server, whose client has an open stream of reads. */
+  const serveBusy = async (t: TestContext, command: 'start' | 'dev', app: string) => {
+    t.after(() => busy.server.child.kill() && busy.server.ended);
+    const proxy = await startProxy(t, master);
+    // The steady reads are never concurrent, so only a stream has them in its body.
+    let isStreaming = false;
+    proxy.server.on('request', (req) =>
+      req.on('data', (chunk) => {
+        isStreaming ||= chunk.includes('tags=steady');
+      }),
+    );
+    const busy = await serve(command, app, { LOG_URL: proxy.url, READ_STEADILY: '1' });
+    /** Renders a path three times, each after a further like. */
+    return async (path: string, post: string, headers = {}) => {
+      const pages: string[] = [];
+      for (const _ of [1, 2, 3]) {
+        await call('/likes', post);
+        isStreaming = false;
+        await waitFor('a read on a stream', () => isStreaming);
+        pages.push(await busy.render(path, headers));
+      }
+      const list = (label: string) =>
+        pages.map((page) => new RegExp(`${label} (\\d,\\d,\\d)`).exec(page)?.[1]);
+      return { cached: list('cached'), current: list('current') };
+    };
   };
 
   await suite.test(
@@ -123,6 +154,29 @@ it('a Next.js application that has installed the tarball', async (suite) => {
     }
   });
 
+  await suite.test('beside a stream of reads', async (t) => {
+    const renderLikes = await serveBusy(t, 'start', '.');
+
+    await t.test('renders a page for each request, apart from unstable_cache', async () => {
+      assert.deepEqual(await renderLikes('/busy', 'dynamic'), { cached: CACHED, current: CURRENT });
+    });
+
+    await t.test("reads the current log under fetchCache = 'force-cache'", async () => {
+      assert.deepEqual((await renderLikes('/busy/forced?post=cache', 'cache')).current, CURRENT);
+    });
+
+    for (const [kind, path] of [
+      ['page', '/busy/page'],
+      ['route', '/busy/route/count'],
+    ] as const) {
+      await t.test(`ends the static render of a ${kind}, instead of storing it`, async () => {
+        const { current } = await renderLikes(path, kind);
+        // Next.js returns 500 if it finds only at run time that a path is dynamic.
+        assert.deepEqual(current, [undefined, undefined, undefined]);
+      });
+    }
+  });
+
   await suite.test('builds with cacheComponents, and renders for each request', async () => {
     await build('cache-components');
     const app = await serve('start', 'cache-components');
@@ -132,6 +186,15 @@ it('a Next.js application that has installed the tarball', async (suite) => {
       for (const result of [`load: ${count}`, `read: ${count}`, 'decide: null'])
         assert.match(page, new RegExp(`<p>${result}</p>`));
     }
+  });
+
+  await suite.test("renders all but 'use cache' anew, beside a stream of reads", async (t) => {
+    const renderLikes = await serveBusy(t, 'start', 'cache-components');
+    for (const post of ['built', 'unbuilt'])
+      assert.deepEqual(await renderLikes(`/busy/${post}`, post), {
+        cached: CACHED,
+        current: CURRENT,
+      });
   });
 
   await suite.test('gives a worker and a page the current state after a hot reload', async (t) => {
@@ -152,4 +215,12 @@ it('a Next.js application that has installed the tarball', async (suite) => {
     await waitFor('the reload', async () => /new: 1 likes/.test(await dev.render('/', HOT_RELOAD)));
     for (const count of [2, 3]) await like('new', count);
   });
+
+  await suite.test(
+    'renders the current state in hot reloads, beside a stream of reads',
+    async (t) => {
+      const renderLikes = await serveBusy(t, 'dev', 'hot-reload');
+      assert.deepEqual((await renderLikes('/busy/dev', 'dev', HOT_RELOAD)).current, CURRENT);
+    },
+  );
 });

@@ -1,6 +1,7 @@
 /** Creates the client that all routes share, and starts a worker. */
 import { ConflictError, ReplicatedLogClient } from 'replicated-log';
 import { EventLog, event } from 'replicated-log/events';
+import './steady-reads.js';
 
 const log = new ReplicatedLogClient({ nodes: [process.env.LOG_URL] });
 const events = new EventLog(log, {
