@@ -8,6 +8,7 @@ import { frameProperties } from './frames.ts';
 import { parserProperties } from './parsers.ts';
 import { peerProperties } from './peers.ts';
 import type { Property } from './property.ts';
+import { readLineProperties } from './read-lines.ts';
 import { requestProperties } from './requests.ts';
 import { tagProperties } from './tags.ts';
 
@@ -16,6 +17,7 @@ export const PROPERTIES: readonly Property[] = [
   ...tagProperties,
   ...environmentProperties,
   ...requestProperties,
+  ...readLineProperties,
   ...byteProperties,
   ...frameProperties,
   ...peerProperties,

@@ -240,14 +240,14 @@ function checker(node: NodeProcess, isMaster: boolean, faultyNode: NodeProcess) 
 }
 
 export const requestProperties: readonly Property[] = [
-  onProcesses('requests to a master', 0.09, input(MASTER_PATHS), async () => {
+  onProcesses('requests to a master', 0.08, input(MASTER_PATHS), async () => {
     const s1 = await processes.startSecondary(null, { NODE_ID: 's1', FAULT_INJECTION: true });
     const limits = { MAX_MESSAGE_BYTES: MESSAGE_BYTES_MAX, DEFAULT_W: 1, FAULT_INJECTION: true };
     const master = await processes.startMaster(null, [s1.port], { ...FAST, ...limits });
     await waitFor('the cluster to be ok', async () => (await health(master)).status === 'ok');
     return { check: checker(master, true, s1), stop: () => stopAndCheck(master, s1) };
   }),
-  onProcesses('requests to a secondary', 0.04, input(SECONDARY_PATHS), async () => {
+  onProcesses('requests to a secondary', 0.03, input(SECONDARY_PATHS), async () => {
     const node = await processes.startSecondary(null, { FAULT_INJECTION: true });
     return { check: checker(node, false, node), stop: () => stopAndCheck(node) };
   }),
