@@ -14,6 +14,9 @@ const MEBIBYTE = 2 ** 20;
 const BATCH_MESSAGES = 10_000;
 /** The readers ask for these in turn. */
 const TYPES = ['application/json', 'application/x-ndjson', 'text/event-stream'];
+/** A line of `POST /reads` whose result has almost the largest size, 64 KiB. */
+const LINE = `${JSON.stringify({ path: '/messages?tags=paid&limit=600' })}\n`;
+const LINES = LINE.repeat(200);
 /** A master that uses less than a twentieth of this period has filled the buffers of its sockets. */
 const IDLE_MS = 1000;
 
@@ -22,18 +25,37 @@ const BATCHES = 20;
 
 export const pausedReaders: Scenario = {
   name: 'paused-readers',
-  shows: `resident memory while ${READERS} clients do not read their lists, NDJSON and tails`,
+  shows: `resident memory while ${READERS} clients do not read their lists, NDJSON and tails, or their shared reads`,
   async run() {
-    const master = await startMaster([], { environment: onDisk() });
-    await fill(master);
-    const { beforeBytes, mostBytes } = await memoryDuring(master.pid, () => pause(master));
+    const { beforeBytes, mostBytes } = await measure(buildGet);
+    const shared = await measure(buildSharedReads);
     const figures = {
       'resident memory before the reads, MiB': beforeBytes / MEBIBYTE,
       'its peak, MiB': mostBytes / MEBIBYTE,
+      'its peak with shared reads, MiB': shared.mostBytes / MEBIBYTE,
     };
     return { tables: [listFigures(pausedReaders.shows, figures)] };
   },
 };
+
+type BuildRequest = (reader: number) => string;
+
+function buildGet(reader: number): string {
+  const headers = `Host: localhost\r\nAccept: ${TYPES[reader % TYPES.length]}`;
+  return `GET /messages?tags=paid HTTP/1.1\r\n${headers}\r\n\r\n`;
+}
+
+function buildSharedReads(): string {
+  const headers = `Content-Type: application/x-ndjson\r\nContent-Length: ${LINES.length}`;
+  return `POST /reads HTTP/1.1\r\nHost: localhost\r\n${headers}\r\n\r\n${LINES}`;
+}
+
+/** Each kind of request gets a new master, so that it finds no garbage of another. */
+async function measure(buildRequest: BuildRequest) {
+  const master = await startMaster([], { environment: onDisk() });
+  await fill(master);
+  return memoryDuring(master.pid, () => pause(master, buildRequest));
+}
 
 async function fill(master: MeasuredProcess): Promise<void> {
   const messages = Array.from({ length: BATCH_MESSAGES }, () => 'x'.repeat(100));
@@ -47,11 +69,10 @@ async function fill(master: MeasuredProcess): Promise<void> {
 }
 
 /** Sends the requests, and resolves when the master can send no more. */
-async function pause({ port, pid }: MeasuredProcess): Promise<void> {
+async function pause({ port, pid }: MeasuredProcess, buildRequest: BuildRequest): Promise<void> {
   const sockets = Array.from({ length: READERS }, (_, reader) => {
-    const headers = `Host: localhost\r\nAccept: ${TYPES[reader % TYPES.length]}`;
     const socket = connect(port, '127.0.0.1').on('error', () => {});
-    socket.write(`GET /messages?tags=paid HTTP/1.1\r\n${headers}\r\n\r\n`);
+    socket.write(buildRequest(reader));
     return socket;
   });
   for (let isIdle = false; !isIdle;) {

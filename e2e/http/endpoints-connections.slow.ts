@@ -133,6 +133,35 @@ describe('stalled readers', () => {
     await waitFor('all responses on a connection that reads', whole);
     assert.equal(master.stderr, '');
   });
+
+  for (const [what, path] of [
+    ['an entry', '/messages/1'],
+    ['a page that doubles in size as a result', '/messages?from=2&limit=1'],
+    ['a future entry', '/messages?from=3&minSeq=3&limit=1'],
+  ]) {
+    it(`fit in a heap of 100 MiB when 50 of them each send 1,000 lines for ${what}`, {
+      skip: skipCostly || isBun,
+    }, async (t) => {
+      // The results would take 3 GB or more. Resident memory would also count their garbage.
+      const master = await processes.startMaster(t, [], {
+        NODE_OPTIONS: '--max-old-space-size=100',
+      });
+      await mustAppend(master, { messages: ['x'.repeat(60_000), '"'.repeat(30_000)], w: 1 });
+      const body = `${JSON.stringify({ path, prefer: 'wait=60' })}\n`.repeat(1000);
+      const headers = `Content-Type: application/x-ndjson\r\nContent-Length: ${body.length}`;
+      const post = `POST /reads HTTP/1.1\r\nHost: x\r\n${headers}\r\n\r\n${body}`;
+      const stalled = Array.from({ length: 50 }, () => openRaw(t, master).pause().send(post));
+      await request(`${master.url}/livez`);
+      // All waiting lines get their results in one turn.
+      await mustAppend(master, { message: 'y'.repeat(60_000), w: 1 });
+      for (let i = 0; i < 5; i += 1) await appendMeanwhile(master);
+      assert.equal((await request(`${master.url}/messages/1`)).status, 200);
+      // A reader that resumes gets a result for each line.
+      const [reader] = stalled as [RawConnection];
+      assert.equal(countOf(await reader.resume().until('\r\n0\r\n\r\n'), '{"at":'), 1000);
+      assert.equal(master.stderr, '');
+    });
+  }
 });
 
 describe('thousands of connections', { skip: skipCostly }, () => {
