@@ -136,7 +136,13 @@ export class ReadCoalescer {
       onError: () => read.resolve(null),
     }));
     const cancels = stream.sendAll(joinLines(reads), listeners);
-    for (const [index, cancel] of cancels.entries()) reads[index]?.scope.onEnd(cancel);
+    for (const [index, cancel] of cancels.entries()) {
+      reads[index]?.scope.onEnd((reason) => {
+        cancel();
+        // The connection may be dead, and a short timeout ends before the stream's own.
+        if (reason instanceof DeadlineError) stream.close(true);
+      });
+    }
   }
 
   /** Sends one request with a complete body. Never rejects. */

@@ -6,6 +6,7 @@ import {
   clientOf,
   collected,
   disableStreamBackoff,
+  QUICK,
   validateResponses,
 } from '../../../../../harness/sdk/client/support.ts';
 import { startProxy } from '../../../../../harness/support/http/http-proxy.ts';
@@ -195,6 +196,19 @@ describe('a read stream', () => {
     await waitFor('the GET', () => proxy.requests.some(({ url }) => url?.includes('minSeq')));
     await writer.append('late');
     assert.deepEqual((await waiting).messages, ['late']);
+  });
+
+  it('is closed by a read that times out, so that the next read uses another connection', async (t) => {
+    const { log, proxy } = await setUp(t);
+    const stream = await openStream(t, log);
+    for (const req of proxy.requests) if (!req.complete) req.pause();
+    const expire = holdTimers(t, QUICK.timeoutMs);
+    const reading = assert.rejects(log.get(1, { readConcern: 'local' }), { name: 'NoAnswerError' });
+    await waitFor('the line', () => stream.openLines === 1);
+    expire();
+    await reading;
+    assert.equal(stream.isOpen, false);
+    assert.equal((await log.get(1)).seq, 1);
   });
 
   it('does not bypass a stub of fetch', async (t) => {
