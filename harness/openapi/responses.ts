@@ -161,8 +161,8 @@ export function checkContent(mediaType: Pointer, body: string, name: string): un
   checkValue(`${mediaType}/schema`, value, `the body of ${name}`);
   if (mediaType.includes('x-ndjson')) {
     for (const line of partsOf(body, '\n', name)) {
-      // A bulk stream responds to a ping with a blank line.
-      if (line === '' && mediaType.includes('~1appends/')) continue;
+      // A bulk stream and a read stream respond to a ping with a blank line.
+      if (line === '' && /~1(appends|reads)\//.test(mediaType)) continue;
       checkValue(`${mediaType}/x-item-schema`, parseJson(line, name), `a line of ${name}`);
     }
   }
