@@ -15,10 +15,12 @@ const API_TOKEN = 'a'.repeat(32);
 const CLUSTER_TOKEN = 'c'.repeat(32);
 const HTML = '<!doctype html><link rel="icon" href="data:,">';
 const NEXT_SEQ = FILLED_LENGTH + 1;
+/** Relative to `src/`, as `bundle` requires. */
+const READ_KINDS = '../harness/support/read-kinds.ts';
 
 /** Defines `log`, and functions that use it. */
 const buildProgram = (url: string) => `import { ReplicatedLogClient } from './client.ts';
-import { readConcurrently, readSingly } from '../harness/support/read-kinds.ts';
+import { readConcurrently, readSingly } from '${READ_KINDS}';
 const connect = () => new ReplicatedLogClient({ nodes: ['${url}'], token: '${READ_TOKEN}' });
 globalThis.log = connect();
 globalThis.singly = () => readSingly(connect);
