@@ -20,6 +20,7 @@ import { Logger } from '../../../src/lib/server/runtime/logging/logger.ts';
 import { DRAIN_MS } from '../../../src/lib/server/runtime/process/lifecycle.ts';
 import { randomHashKey } from '../../../src/lib/server/runtime/random.ts';
 import { buildRole, parseConfig } from '../../../src/lib/server/runtime/start.ts';
+import { serveTokensFile } from '../../../src/lib/server/runtime/tokens-file.ts';
 import type { Storage } from '../../../src/lib/server/storage/storage.ts';
 import { realPorts } from '../http/response-validation.ts';
 import { openLocalStorage } from './local-storage.ts';
@@ -99,13 +100,15 @@ export class LocalNode implements Incarnation {
     const { journal = MEMORY, restored = null } = storage ?? {};
     const replica = new ConsumerReplica(journal, restored, randomHashKey());
     const { driver, routes, pages, facts, onListening } = buildRole(config, logger, replica);
-    const { server } = createServer({
+    const node = createServer({
       ...config,
       routes,
       isAllowedOrigin: (req) => pages.isAllowed(req),
       logger,
       certificate: null,
     });
+    if (config.tokensFile !== null) void serveTokensFile(config.tokensFile, node, driver, logger);
+    const { server } = node;
     this.#parts = { server, driver, storage };
     server.on('connection', (socket) => {
       this.#sockets.add(socket);

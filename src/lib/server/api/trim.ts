@@ -4,9 +4,9 @@ import { HttpProblem } from '../../protocol/problems.ts';
 import { requireConditions } from '../http/headers.ts';
 import { parseQuery, positiveParameter } from '../http/inbound/query.ts';
 import { type RequestContext, sendJson } from '../http/inbound/request-context.ts';
+import { describeRequester } from '../http/inbound/requester.ts';
 import { JSON_ONLY, type Route, route } from '../http/inbound/server.ts';
 import { toHttpProblem } from '../http/rejections.ts';
-import { originFields } from '../http/trace.ts';
 import type { AtMaster } from './forward/at-master.ts';
 import { type LogView, type NodePort, requireMaster } from './ports.ts';
 import { buildLogEtags } from './read/etag.ts';
@@ -78,13 +78,7 @@ function awaitTrim(
     });
     if (typeof outcome !== 'number') reject(toHttpProblem(outcome));
     else if (outcome > port.core.log.start) {
-      const client = context.req.socket.remoteAddress;
-      const fields = {
-        from: port.core.log.start,
-        before: outcome,
-        client,
-        ...originFields(context),
-      };
+      const fields = { from: port.core.log.start, before: outcome, ...describeRequester(context) };
       port.logEvent({ level: 'info', event: 'trim-requested', fields });
     }
     port.tick();

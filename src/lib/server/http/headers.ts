@@ -205,9 +205,14 @@ export function requireConditions(
   if (unmet !== null) throw unmet;
 }
 
+/** The bearer token of a request; empty if it has none. */
+export function readBearerToken(req: IncomingMessage): string {
+  return /^bearer +(.*)$/i.exec(req.headers.authorization ?? '')?.[1] ?? '';
+}
+
 /** Whether the request carries this bearer token, quoted or not. Compares in constant time. */
 export function hasBearerToken(req: IncomingMessage, token: string): boolean {
-  const sent = /^bearer +(.*)$/i.exec(req.headers.authorization ?? '')?.[1] ?? '';
+  const sent = readBearerToken(req);
   return [sent, withoutQuotes(sent)].some((form) => timingSafeEqual(digest(form), digest(token)));
 }
 

@@ -76,7 +76,7 @@ export class PullStreamRequest extends LineStreamRequest {
     };
     const createOutput = (source: Source) => new LineOutput(context, source, send);
     const poll = { deadline, name, maxAfterWait };
-    runPull(port, context.res, this.#name, request, poll, createOutput).catch((error: unknown) => {
+    runPull(port, context, this.#name, request, poll, createOutput).catch((error: unknown) => {
       this.#openLines -= 1;
       this.writeResult(at, rejection(context, 0, 1, context.logAsProblem(error)));
     });

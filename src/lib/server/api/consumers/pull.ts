@@ -12,6 +12,7 @@ import {
 } from '../../consumers/delivery/pull.ts';
 import { findWait, splitPreferences, type WaitPreference } from '../../http/headers.ts';
 import type { RequestContext } from '../../http/inbound/request-context.ts';
+import { describeRequester } from '../../http/inbound/requester.ts';
 import { toHttpProblem } from '../../http/rejections.ts';
 import { type PollPreferences, parsePollPreferences } from '../../wire/consumer-requests.ts';
 import type { PollWait } from '../forward/at-master.ts';
@@ -59,7 +60,7 @@ export function servePull(
 ): Promise<void> {
   const { ends, maxAfterWait, wait } = poll;
   const options = { name: poll.name, ends, maxAfterWait, deadline: wait?.deadline ?? 0 };
-  return runPull(port, context.res, name, request, options, (source) =>
+  return runPull(port, context, name, request, options, (source) =>
     beginResponse(context, source, poll),
   );
 }
@@ -90,10 +91,10 @@ function beginResponse(context: RequestContext, source: Source, { wait, ends }: 
   };
 }
 
-/** @param res the response that has the output; the pull ends if it closes */
+/** @param context the request whose response has the output; the pull ends if that closes */
 export function runPull(
   port: NodePort,
-  res: ServerResponse,
+  context: RequestContext,
   name: string,
   request: PullRequest,
   poll: PollOptions,
@@ -109,7 +110,11 @@ export function runPull(
       (consumer, master) => {
         const output = createOutput({ log: master.log, state: consumer.state });
         const pull = new Pull(master, consumer, request, poll, output, now, Date.now());
-        resolve(completePull(port, res, name, pull, output));
+        if (pull.discarded.length > 0) {
+          const fields = { consumer: name, seqs: pull.discarded, ...describeRequester(context) };
+          context.logger.audit?.('dead-letters-discarded', fields);
+        }
+        resolve(completePull(port, context.res, name, pull, output));
       },
     );
     // Neither the leadership check of a 404 nor the settlement of a long poll may wait for a later flush.

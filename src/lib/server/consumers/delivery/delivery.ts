@@ -46,4 +46,6 @@ export interface Settled {
   readonly ignored: DeliveryId[];
   /** The acks that need a read of the log, by descending seq. They take effect in `applyAcks`. */
   readonly pendingAcks: DeliveryId[];
+  /** The seqs of the dead letters among the acks. */
+  readonly discarded: number[];
 }

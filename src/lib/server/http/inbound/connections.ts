@@ -62,6 +62,13 @@ export class ConnectionTracker {
     if (this.#inFlight === 0) for (const resolve of this.#onIdle.splice(0)) resolve();
   }
 
+  /** Destroys the connections of the in-flight requests that match, and returns the number of those requests. */
+  destroyWhere(isMatch: (context: RequestContext) => boolean): number {
+    const matches = [...this.#bySocket.values()].flat().filter(isMatch);
+    for (const { req } of matches) req.socket.destroy();
+    return matches.length;
+  }
+
   /** Whether the connection closes after the response to its last request. */
   isEnding(socket: Socket): boolean {
     return this.#bySocket.get(socket)?.at(-1)?.isLast ?? false;

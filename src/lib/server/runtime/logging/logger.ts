@@ -21,6 +21,8 @@ export const LISTED_SEQS_MAX = 100;
 type Fields = Readonly<Record<string, unknown>>;
 
 export class Logger {
+  /** Whether `audit` ignores the configured level. */
+  auditsAtEveryLevel = false;
   readonly #nodeId: string;
   readonly #threshold: number;
   readonly #format: LogFormat;
@@ -75,6 +77,12 @@ export class Logger {
   /** Logs at `info` regardless of the configured level. */
   announce(event: string, fields: Fields): void {
     this.#line('info', event, fields);
+  }
+
+  /** Logs an administrative act at `info`. */
+  audit(event: string, fields: Fields): void {
+    if (this.auditsAtEveryLevel) this.announce(event, fields);
+    else this.info(event, fields);
   }
 
   /** Resolves when all lines have been written, or after `ms`. */

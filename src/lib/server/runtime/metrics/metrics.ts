@@ -4,7 +4,7 @@ import type {
   DifferentSetting,
   SecondaryHealth,
 } from '../../../protocol/cluster/secondary-health.ts';
-import type { DiskSpace } from '../../api/ports.ts';
+import type { DiskSpace, TokensFileStatus } from '../../api/ports.ts';
 import { unlessDamaged } from '../../core/log/cold-log.ts';
 import type { Master } from '../../core/master.ts';
 import { CLUSTER_STATUSES } from '../../core/master-ports.ts';
@@ -35,6 +35,7 @@ export interface NodeView {
   readonly space: DiskSpace | null;
   readonly isDiskFull: boolean;
   readonly validity: Validity | null;
+  readonly tokensFile: TokensFileStatus | null;
   readonly isStale: boolean;
   /** In ms since 1970; null before the first backup from this process. */
   readonly lastBackupAt: number | null;
@@ -155,6 +156,13 @@ const CERTIFICATE_METRICS: Metrics<Validity> = {
   replicated_log_certificate_expiry_timestamp_seconds: [
     'Expiry of the TLS certificate in use, in seconds since the Unix epoch.',
     ({ toMs }) => toMs / 1000,
+  ],
+};
+
+const TOKENS_FILE_METRICS: Metrics<TokensFileStatus> = {
+  replicated_log_tokens_file_refused: [
+    '1 while TOKENS_FILE is invalid or unreadable, with the version whose tokens are in use.',
+    ({ version, refused }) => [[Number(refused), { version }]],
   ],
 };
 
@@ -337,26 +345,28 @@ function perSecondary(value: (health: SecondaryHealth, view: MasterView) => numb
 }
 
 /**
- * All metric names: those of any master or secondary, and those that need elections, a disk, TLS or
- * consumers.
+ * All metric names: those of any master or secondary, and those that need elections, a disk, TLS, named
+ * tokens or consumers.
  */
 export const METRIC_NAMES = {
   all: [NODE_METRICS, MASTER_METRICS, SECONDARY_METRICS].flatMap(Object.keys),
   ofMembers: Object.keys(MEMBER_METRICS),
   ofDisks: Object.keys(DISK_METRICS),
   ofCertificates: Object.keys(CERTIFICATE_METRICS),
+  ofTokensFiles: Object.keys(TOKENS_FILE_METRICS),
   ofConsumers: CONSUMER_METRIC_NAMES,
 };
 
 /** The body of `GET /metrics`. */
 export function renderMetrics(view: NodeView): string {
-  const { scrubber, validity } = view;
+  const { scrubber, validity, tokensFile } = view;
   const { activeMaster: master, members } = view.node;
   const secondaries = master?.secondaries(view.now) ?? [];
   return [
     render(NODE_METRICS, view),
     scrubber === null ? '' : render(DISK_METRICS, { ...view, scrubber }),
     validity === null ? '' : render(CERTIFICATE_METRICS, validity),
+    tokensFile === null ? '' : render(TOKENS_FILE_METRICS, tokensFile),
     master === null ? '' : render(MASTER_METRICS, { ...view, master, secondaries }),
     master === null || members !== null ? render(SECONDARY_METRICS, view) : '',
     members === null ? '' : render(MEMBER_METRICS, view),

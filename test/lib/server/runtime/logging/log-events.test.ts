@@ -15,7 +15,7 @@ const NODE_FOLDERS = ['api', 'core', 'http', 'replication', 'runtime', 'storage'
  * object that follows.
  */
 const EVENT =
-  /(?:\bevent: |\bframeEvent\(frame, |\b[lL]ogger\.(?:debug|info|warn|error|announce|log)\((?:level, )?)'([^']+)'(?:, (?:fields: )?\{([^}]*)\})?/g;
+  /(?:\bevent: |\bframeEvent\(frame, |\b[lL]ogger\.(?:debug|info|warn|error|announce|audit|log)(?:\?\.)?\((?:level, )?)'([^']+)'(?:, (?:fields: )?\{([^}]*)\})?/g;
 
 /** Finds the log events in the sources, each with the names of its inline fields. */
 function eventsInSources(): Map<string, string[]> {

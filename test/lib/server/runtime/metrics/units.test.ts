@@ -125,6 +125,7 @@ function renderWith(view: Partial<NodeView>): string {
     space: null,
     isDiskFull: false,
     validity: null,
+    tokensFile: null,
     isStale: false,
     lastBackupAt: null,
     differentSettings: [],
