@@ -5,6 +5,7 @@
 import { byteProperties } from './bytes.ts';
 import { environmentProperties } from './environment.ts';
 import { frameProperties } from './frames.ts';
+import { namedTokenProperties } from './named-tokens.ts';
 import { parserProperties } from './parsers.ts';
 import { peerProperties } from './peers.ts';
 import type { Property } from './property.ts';
@@ -15,6 +16,7 @@ import { tagProperties } from './tags.ts';
 export const PROPERTIES: readonly Property[] = [
   ...parserProperties,
   ...tagProperties,
+  ...namedTokenProperties,
   ...environmentProperties,
   ...requestProperties,
   ...readLineProperties,

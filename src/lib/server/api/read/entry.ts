@@ -6,6 +6,7 @@ import { type ReadConcern, visibleLengthFor } from '../../../protocol/reads/read
 import type { WaitEnd } from '../../core/concerns/write-concern.ts';
 import type { Master } from '../../core/master.ts';
 import { parsePrefer, type WaitPreference } from '../../http/headers.ts';
+import { requireReadable } from '../../http/inbound/client-tokens.ts';
 import { whenClosed } from '../../http/inbound/closed.ts';
 import { parsePosition, parseQuery } from '../../http/inbound/query.ts';
 import type { HeaderList, ReadContext } from '../../http/inbound/request-context.ts';
@@ -31,6 +32,8 @@ export async function readEntry(
   mayBeMaster: boolean,
   context: ReadContext,
 ): Promise<void> {
+  // The router does not see the lines of `POST /reads`.
+  requireReadable(context.token, null);
   const { core } = port;
   context.log = core;
   const parameters = parseQuery(

@@ -35,7 +35,7 @@ export interface RequiredRights {
   readonly method: string;
   /** The least role that suffices. By default that is `read` for a GET, and `admin` for other methods. */
   readonly grantedTo?: 'append' | 'read';
-  /** Whether the handler calls `requireReadable`. Every other route is closed to a token with `reads`. */
+  /** Whether the handler calls `requireReadable` with its filter. Every other route is closed to a token with `reads`. */
   readonly checksReads?: true;
 }
 
