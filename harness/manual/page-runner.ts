@@ -30,13 +30,14 @@ const LONG_RUNNING: readonly RegExp[] = [
   /^for (?:await|\w+ in log\.follow)/m,
   /^curl .*-N | --watch/m,
   /^node examples\/serve-chat/m,
-  /^replicated-log (?:tail|consume |master|secondary|streams )/m,
+  /^(?:\w+_TOKEN=\S+ )?replicated-log (?:tail|consume |master|secondary|streams )/m,
   /\bsrc\/(?:master|secondary)\.ts(?: &)?$/m,
   / replicated-log (?:master|secondary) &$/m,
 ];
 const isLongRunning = (text: string) => LONG_RUNNING.some((pattern) => pattern.test(text));
 /** A command without side effects, which can be repeated until it prints the expected output. */
-const READ_ONLY_COMMAND = /^(?:health|curl (?:-s )?\S+)$/;
+const READ_ONLY_COMMAND =
+  /^(?:health|curl (?:-s )?\S+|curl .*http_code.* -H "Authorization: [^"]+" \S+|grep audit \S+|.* health \| grep \S+)$/;
 
 /**
  * Whether the output matches the page. A problem response is a mismatch unless the page shows a
