@@ -27,6 +27,7 @@ const NOT_RUNNABLE: readonly [RegExp, string][] = [
   ],
   [/^pip install /, 'e2e/python/package.slow.ts installs the Python package'],
   [/^import (?:django|pytest)$/m, 'e2e/python/production.slow.ts runs it'],
+  [/^from opentelemetry /m, 'e2e/python/tracing.slow.ts runs it'],
   [/^prom/, 'e2e/monitoring/rules.release.ts runs it where Prometheus is installed'],
   [/\/\/(?!127\.0\.0\.1|localhost)\w|(?<![\d.])(?!127\.)(?:\d+\.){3}\d/, 'it names other machines'],
   [

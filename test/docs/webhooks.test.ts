@@ -5,6 +5,7 @@ import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
 import { transformSync } from 'esbuild';
+import { findExcerpt, runCode } from '../../harness/manual/excerpts.ts';
 import { readSection, textOf } from '../../harness/manual/pages.ts';
 import { clientOf } from '../../harness/sdk/client/support.ts';
 import { startMaster } from '../../harness/support/nodes/local.ts';
@@ -30,8 +31,10 @@ async function startSender(t: TestContext, fail: Fail, overrides: object = {}) {
   const master = await startMaster(t, []);
   const log = clientOf([master], { signal: t.signal });
   const received: string[] = [];
+  const ids = new Set<unknown>();
   const receiver = createServer(async (incoming, response) => {
     const body = (await incoming.toArray()).join('');
+    ids.add(incoming.headers['webhook-id']);
     if (body === 'bad') return fail(response);
     received.push(body);
     response.end();
@@ -56,7 +59,7 @@ async function startSender(t: TestContext, fail: Fail, overrides: object = {}) {
     controller.abort();
     return sender;
   };
-  return { log, received, stop };
+  return { log, events, received, ids, stop };
 }
 
 describe('the webhook example', { concurrency: true }, () => {
@@ -79,6 +82,22 @@ describe('the webhook example', { concurrency: true }, () => {
       const { backlog, dead } = await log.consumer('webhooks');
       assert.deepEqual([received, messages.length, backlog, dead], [['good'], 1, 0, 0]);
       assert.match(messages.join(), new RegExp(`"body":"bad","error":".*${error}`));
+    });
+
+  for (const type of ['webhook', 'webhook-failed'])
+    it(`resends only the webhook of a ${type} event, with a new id`, async (t) => {
+      let attempts = 0;
+      const failOnce: Fail = (response) => response.writeHead(++attempts === 1 ? 500 : 200).end();
+      const { log, events, received, ids, stop } = await startSender(t, failOnce, {
+        maxAttempts: 1,
+      });
+      await waitFor('the later webhook', () => received.length > 0);
+      const seq = (await log.readAll({ tags: [type] }).next()).value?.seq;
+      await runCode(findExcerpt('docs/build/jobs.md', 'Resend one webhook'), { log, events, seq });
+      await waitFor('the copy', () => attempts > 1);
+      await stop();
+      const { backlog } = await log.consumer('webhooks');
+      assert.deepEqual([attempts, received, ids.size, backlog], [2, ['good'], 3, 0]);
     });
 
   it('waits for a Retry-After', async (t) => {
