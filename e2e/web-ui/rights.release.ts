@@ -58,19 +58,22 @@ describe('the web UI with a token that lacks a right', { skip }, () => {
     };
 
     await useToken(page, 'may-read');
-    await page.until('#consumer-obstacle', 'needs the API_TOKEN; this tab has the READ_TOKEN');
+    await page.until(
+      '#consumer-obstacle',
+      "needs an admin token; this tab's token has the role read",
+    );
     assert.equal(await page.textContent('.dead-letters .json'), DEAD);
     assert.deepEqual(await findEnabled(), []);
     await page.until(
       '#consumer-dead',
-      'Retrying needs the API_TOKEN. Discarding needs the APPEND_TOKEN;',
+      'Retrying needs an admin token. Discarding needs an append token;',
     );
     const reason = await page.button('Discard message 1').getAttribute('title');
-    assert.match(String(reason), /^Discarding needs the APPEND_TOKEN/);
+    assert.match(String(reason), /^Discarding needs an append token/);
 
     await page.button('Use another token').first().click();
     await useToken(page, 'may-append');
-    await page.until('#consumer-dead', 'Retrying needs the API_TOKEN; this tab has the APPEND');
+    await page.until('#consumer-dead', /Retrying needs an admin token; .* the role append/);
     assert.deepEqual(await findEnabled(), ['Discard message 1']);
 
     await page.button('Use another token').first().click();

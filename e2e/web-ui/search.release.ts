@@ -61,7 +61,7 @@ describe('a search in the web UI', { skip }, () => {
     await page.until('#filter-status', 'The filter failed: Disk error');
     await page.until('#no-rows', 'The filter failed');
     await (await nextRead()).continue();
-    await page.until('#no-rows', 'No messages with these tags yet.');
+    await page.until('#no-rows', 'No messages match the filter yet.');
   });
 
   browserTest('is kept in the URL, and waits for the token after a reload', async (t) => {

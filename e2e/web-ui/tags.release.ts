@@ -51,7 +51,7 @@ describe('tags in the web UI', { skip }, () => {
 
     // The filter stays for a message that matches it, and ends for one that it would hide.
     await page.enter('#filter-tags', 'shipped');
-    await page.until('#no-rows', 'No messages with these tags yet.');
+    await page.until('#no-rows', 'No messages match the filter yet.');
     await page.fill('#tags', 'order:17, shipped');
     await page.compose('by rail', '1', 'acked');
     await untilRows('1 message with shipped', 'by rail');

@@ -149,7 +149,10 @@ describe('the token in the web UI', { skip, concurrency: 2 }, () => {
     await panel.getByText('Use another token').click();
     await enterToken(page, TOKENS.APPEND_TOKEN);
     await page.click('#self-check-start');
-    await page.until('#verdict', 'Not run: the self-check sets faults, which needs the API_TOKEN.');
+    await page.until(
+      '#verdict',
+      'Not run: the self-check sets faults, which needs an admin token.',
+    );
     assert.equal(await page.isHidden('#token-form'), true);
     await page.compose('accepted', 'all', 'acked');
   });

@@ -25,9 +25,9 @@ export const MATCHES_MAX = 1000;
  * @typedef {{text: string, length: number, tokens?: JsonToken[]}} Excerpt
  */
 /**
- * A loaded message with its tags, its append time, and the `cacheVersion` at which it was read.
+ * A loaded message with its tags, its writer, its append time, and the `cacheVersion` at which it was read.
  * @typedef
- *   {Excerpt & {seq: number, tags: string[], at: Date | null, version: string, epoch: EpochInfo | null}}
+ *   {Excerpt & {seq: number, tags: string[], by?: string, at: Date | null, version: string, epoch: EpochInfo | null}}
  *   CachedMessage
  */
 /**
@@ -178,11 +178,11 @@ async function parseMessages(response, version, onMessage) {
       const [, epoch, firstSeq] = EVENT_ID.exec(line) ?? [];
       if (epoch !== undefined) last = { epoch: Number(epoch), firstSeq: Number(firstSeq) };
       const json = /^(data: )?\{/.test(line) ? line.replace(/^data: /, '') : '{}';
-      const { seq, message: text, time, tags = [] } = JSON.parse(json);
+      const { seq, message: text, time, tags = [], by } = JSON.parse(json);
       const at = time === undefined ? null : new Date(time);
       if (text === undefined) continue;
       lastSeq = seq;
-      onMessage({ seq, text, length: text.length, tags, at, version, epoch: last });
+      onMessage({ seq, text, length: text.length, tags, by, at, version, epoch: last });
     }
   }
   if (lastSeq < Number(response.headers.get('log-last-seq')))

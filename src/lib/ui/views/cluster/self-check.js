@@ -135,7 +135,7 @@ function showEarlyEnd(check, error, index) {
     const cause = error.failure.error;
     const lacksRight = cause instanceof ResponseError && cause.status === 403;
     const reason = lacksRight
-      ? 'the self-check sets faults, which needs the API_TOKEN.'
+      ? 'the self-check sets faults, which needs an admin token.'
       : error.message;
     showVerdict(false, `Not run: ${reason}`);
     return showWriteFailure(byId('verdict'), `Not run: ${reason}`, error.failure);

@@ -55,7 +55,7 @@ class MessageStateRow {
 
 /**
  * Fills `root`, and updates it until it leaves the document. It is hidden if the log has no consumers.
- * @param {HTMLElement} root @param {number} seq @param {string[]} tags of the message
+ * @param {HTMLElement} root @param {number} seq @param {string[]} tags from `listFilterTags`
  */
 export function showConsumerStates(root, seq, tags) {
   const statuses = new MessageStatuses(seq, tags, parseConsumerName(location.hash.slice(1)));

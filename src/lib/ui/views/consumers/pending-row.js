@@ -1,7 +1,8 @@
-/** Renders one pending message: its state, times, key and tags, an excerpt of its text, and its error. */
+/** Renders one pending message: its state, times, key, tags and writer, an excerpt of its text, and its error. */
 
 /** @import { PendingMessage } from '../../data/responses.d.ts' */
 import { cutExcerpt } from '../../data/message-cache.js';
+import { listFilterTags } from '../../data/writer.js';
 import { element, setText, smallButton } from '../dom.js';
 import { counted, formatTime, number } from '../format.js';
 import { showMessage } from '../log/row.js';
@@ -14,15 +15,17 @@ const PENDING_TEXT_LENGTH = 200;
 
 /** @typedef {{onRetry: () => void, onDiscard: () => void, onTag: ((tag: string) => void) | null}} RowHandlers */
 
-/** @param {string[]} tags @param {string | null} orderBy @param {RowHandlers['onTag']} onTag */
-function createTagList(tags, orderBy, onTag) {
+/** @param {PendingMessage} pending @param {string | null} orderBy @param {RowHandlers['onTag']} onTag */
+function createTagList({ tags = [], by }, orderBy, onTag) {
+  const all = listFilterTags(tags, by);
   // The route `dead` does not report the key.
-  const key = tags.find((tag) => orderBy !== null && tag.startsWith(orderBy));
-  const chips = tags.map((tag) => {
-    const classes = tag === key ? 'tag order-key' : 'tag';
-    if (onTag === null) return element('bdi', classes, tag);
-    const title = `Show the pending messages with this ${tag === key ? 'key' : 'tag'}`;
-    const chip = element('button', { class: classes, type: 'button', dir: 'auto', title }, tag);
+  const key = all.find((tag) => orderBy !== null && tag.startsWith(orderBy));
+  const chips = all.map((tag, i) => {
+    const [kind, label] = i < tags.length ? ['tag', tag] : ['writer', `by ${by}`];
+    const classes = tag === key ? `${kind} order-key` : kind;
+    if (onTag === null) return element('bdi', classes, label);
+    const title = `Show the pending messages with this ${tag === key ? 'key' : kind}`;
+    const chip = element('button', { class: classes, type: 'button', dir: 'auto', title }, label);
     chip.addEventListener('click', () => onTag(tag));
     return chip;
   });
@@ -55,7 +58,7 @@ export class PendingRow {
 
   /** @param {PendingMessage} pending @param {string | null} orderBy @param {RowHandlers} actions */
   constructor(pending, orderBy, { onRetry, onDiscard, onTag }) {
-    const { seq, state, dueAt, error, message, tags = [] } = pending;
+    const { seq, state, dueAt, error, message } = pending;
     this.#pending = pending;
     this.retry =
       state === 'dead'
@@ -73,7 +76,7 @@ export class PendingRow {
         cutExcerpt({ text: message, length: message.length }, 0),
         PENDING_TEXT_LENGTH,
       );
-    const details = [createTagList(tags, orderBy, onTag), excerpt];
+    const details = [createTagList(pending, orderBy, onTag), excerpt];
     if (error || state === 'dead') details.push(createErrorNote(error ?? ''));
     this.root = element(
       'li',

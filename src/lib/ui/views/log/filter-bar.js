@@ -4,6 +4,7 @@ import { tokenListeners } from '../../data/api.js';
 import { readObstacle } from '../../data/message-cache.js';
 import { FilteredLog, filterOfQuery, filterQuery, parseFilter } from '../../data/tag-filter.js';
 import { sleep } from '../../data/throttle.js';
+import { describeFilter, WRITER_PREFIX } from '../../data/writer.js';
 import { announce, byId, element, inputById, onSubmit, setData, setText } from '../dom.js';
 import { counted, number } from '../format.js';
 import { onLogFragment, parseSearchTerm, setFragment } from '../url-fragment.js';
@@ -67,24 +68,34 @@ function showFilterStatus() {
 /** The text of a table without matches. @param {FilteredLog} log */
 export function emptyFilterText({ problem, needsReload }) {
   if (problem !== '') return 'The filter failed, so the log may have matches.';
-  return needsReload ? 'Filtering…' : 'No messages with these tags yet.';
+  return needsReload ? 'Filtering…' : 'No messages match the filter yet.';
 }
 
 /** @param {FilteredLog} log */
 function filterStatusText({ alternatives, matches, hasOlder, problem, needsReload }) {
   if (problem !== '') return `The filter failed: ${problem}`;
-  const filter = alternatives.map((tags) => tags.join(' and ')).join(', or ');
-  if (needsReload) return readObstacle() || `Looking for messages with ${filter}`;
+  const filter = describeFilter(alternatives, 'with');
+  if (needsReload) return readObstacle() || `Looking for messages ${filter}`;
   const count = hasOlder
     ? `The newest ${number(matches.length)} messages`
     : counted(matches.length, 'message');
-  return `${count} with ${filter}`;
+  return `${count} ${filter}`;
 }
 
-/** A button that filters by a tag. With Shift, it narrows the current filter. @param {string} tag */
-export function tagButton(tag) {
+/** The buttons that filter by the writer and by each tag. @param {string[]} tags @param {string} [by] */
+export function createFilterButtons(tags, by) {
+  const buttons = tags.map((tag) => createFilterButton(tag, tag, 'chip'));
+  if (by === undefined) return buttons;
+  return [createFilterButton(WRITER_PREFIX + by, `by ${by}`, 'chip writer'), ...buttons];
+}
+
+/**
+ * With Shift, the button narrows the current filter.
+ * @param {string} tag @param {string} label @param {string} classes
+ */
+function createFilterButton(tag, label, classes) {
   const title = `Filter by ${tag} (with Shift: narrow the filter)`;
-  const button = element('button', { class: 'chip', type: 'button', dir: 'auto', title }, tag);
+  const button = element('button', { class: classes, type: 'button', dir: 'auto', title }, label);
   button.addEventListener('click', (event) => {
     // A click on a row opens its message.
     event.stopPropagation();

@@ -6,6 +6,7 @@ import { callApi, ResponseError } from '../../data/api.js';
 import { mastersByEpoch, messageState, nodeViews, STATE_LABELS } from '../../data/cluster.js';
 import { isDamaged, messageCache } from '../../data/message-cache.js';
 import { sleep } from '../../data/throttle.js';
+import { listFilterTags } from '../../data/writer.js';
 import { copyButton } from '../commands.js';
 import { showConsumerStates } from '../consumers/message-states.js';
 import { element, setAttributes, setData, setText } from '../dom.js';
@@ -13,7 +14,7 @@ import { counted, formatTime, number } from '../format.js';
 import { showExcerpt, showFullText } from '../message-text.js';
 import { openPanel } from '../panel.js';
 import { rowStatus } from './appends.js';
-import { tagButton } from './filter-bar.js';
+import { createFilterButtons } from './filter-bar.js';
 
 /** More characters than fit in any row. */
 const PREVIEW_LENGTH = 300;
@@ -32,7 +33,7 @@ let openedSeq = 0;
 export class Row {
   root;
   seq;
-  /** The estimated width of the tags. */
+  /** The estimated width of the writer and the tags. */
   tagsPx = 0;
   /** Opens the message. */
   button = element('button', { class: 'text', type: 'button', dir: 'auto' });
@@ -67,7 +68,7 @@ export class Row {
       setText(this.#time, text === undefined ? '' : formatTime(text.at));
       if (text === undefined) this.button.replaceChildren(element('span', 'muted', placeholder));
       else showExcerpt(this.button, text, PREVIEW_LENGTH, term);
-      const tags = (text?.tags ?? []).slice(0, ROW_TAGS_MAX).map(tagButton);
+      const tags = createFilterButtons((text?.tags ?? []).slice(0, ROW_TAGS_MAX), text?.by);
       // Keyboard users reach the tags in the panel, so that the table stays one tab stop.
       for (const tag of tags) tag.tabIndex = -1;
       this.#tags.replaceChildren(...tags);
@@ -129,9 +130,9 @@ export async function showMessage(seq, ...actions) {
   const content = [about, fullText, tools, tagList, nodeStates, consumerStates];
   openPanel(`Message ${number(seq)}`, content, refresh);
   const load = async () => {
-    const { message, time, tags = [] } = await (await callApi(`/messages/${seq}`)).json();
-    tagList.append(...tags.map(tagButton));
-    showConsumerStates(consumerStates, seq, tags);
+    const { message, time, tags = [], by } = await (await callApi(`/messages/${seq}`)).json();
+    tagList.append(...createFilterButtons(tags, by));
+    showConsumerStates(consumerStates, seq, listFilterTags(tags, by));
     const epoch = messageCache.get(seq)?.epoch?.epoch;
     const at = time === undefined ? '' : ` · ${new Date(time).toLocaleString('en-GB')}`;
     const under = epoch === undefined ? '' : ` · epoch\u00a0${epoch}`;
