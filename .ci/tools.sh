@@ -70,14 +70,14 @@ install_python_tools() {
     echo 'mypy and ruff could not be installed, so the checks of the Python client that need them are skipped.'
 }
 
-# The libraries that the Python page names. Their interpreter is not on the PATH, so other tests cannot depend on them.
+# The libraries that the manual's Python examples name. Their interpreter is not on the PATH, so other tests cannot depend on them.
 python_apps_home=${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/replicated-log/python-apps
 export APP_PYTHON=${APP_PYTHON:-$python_apps_home/bin/python}
 install_python_apps() {
-  if "$APP_PYTHON" -c 'import django, httpx, psycopg, pytest, sentry_sdk' 2>/dev/null; then return; fi
+  if "$APP_PYTHON" -c 'import django, httpx, opentelemetry.sdk, psycopg, pytest, sentry_sdk' 2>/dev/null; then return; fi
   command -v micromamba &&
     limit 300 micromamba create -y -q -p "$python_apps_home" --override-channels -c conda-forge \
-      django=6.0 httpx=0.28 psycopg=3 pytest=9 sentry-sdk=2 ||
+      django=6.0 httpx=0.28 opentelemetry-sdk=1 psycopg=3 pytest=9 sentry-sdk=2 ||
     echo 'Django, pytest and other Python libraries could not be installed, so their tests are skipped.'
 }
 

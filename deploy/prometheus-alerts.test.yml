@@ -862,6 +862,39 @@ tests:
               description: "The file system of its DATA_DIR is 80% full."
               runbook: docs/operate/runbooks.md#disk-almost-full
       - { alertname: ReplicatedLogDiskAlmostFull, eval_time: 4m, exp_alerts: [] }
+  - name: ReplicatedLogTokensNotApplied
+    interval: 1m
+    input_series:
+      # The secondary gets the new file seven minutes after the master.
+      - { series: 'replicated_log_tokens_file_refused{job="log",instance="m:8080",version="11111111"}', values: "0 stale" }
+      - { series: 'replicated_log_tokens_file_refused{job="log",instance="m:8080",version="22222222"}', values: "_ 0x9" }
+      - { series: 'replicated_log_tokens_file_refused{job="log",instance="s1:8081",version="11111111"}', values: "0x7 stale" }
+      - { series: 'replicated_log_tokens_file_refused{job="log",instance="s1:8081",version="22222222"}', values: "_x8 0x2" }
+    alert_rule_test:
+      - { alertname: ReplicatedLogTokensNotApplied, eval_time: 5m, exp_alerts: [] }
+      - alertname: ReplicatedLogTokensNotApplied
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "job": "log"}
+            exp_annotations:
+              summary: "A change of TOKENS_FILE has not taken effect on every node"
+              description: "A node has an invalid or an outdated file, so it may still accept a revoked token."
+              runbook: docs/operate/runbooks.md#tokens-not-applied
+      - { alertname: ReplicatedLogTokensNotApplied, eval_time: 9m, exp_alerts: [] }
+  - name: ReplicatedLogTokensNotApplied with an invalid file on all nodes
+    interval: 1m
+    input_series:
+      - { series: 'replicated_log_tokens_file_refused{job="log",instance="m:8080",version="11111111"}', values: "0 1x6" }
+      - { series: 'replicated_log_tokens_file_refused{job="log",instance="s1:8081",version="11111111"}', values: "0 1x6" }
+    alert_rule_test:
+      - alertname: ReplicatedLogTokensNotApplied
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {"severity": "warning", "job": "log"}
+            exp_annotations:
+              summary: "A change of TOKENS_FILE has not taken effect on every node"
+              description: "A node has an invalid or an outdated file, so it may still accept a revoked token."
+              runbook: docs/operate/runbooks.md#tokens-not-applied
   - name: ReplicatedLogCertificateExpiring
     interval: 1m
     input_series:

@@ -40,6 +40,7 @@ import { tags } from './tags.ts';
 import { tenants } from './tenants.ts';
 import { throughput } from './throughput.ts';
 import { tls } from './tls.ts';
+import { tokens } from './tokens.ts';
 import { traffic } from './traffic.ts';
 import { work } from './work.ts';
 
@@ -75,6 +76,7 @@ export const SCENARIOS: readonly Scenario[] = [
   largeLog,
   growth,
   tags,
+  tokens,
   consumers,
   delays,
   rateLimits,

@@ -43,6 +43,7 @@ import {
 import { SMALL_DISK } from '../../harness/support/nodes/node-process.ts';
 import { processes } from '../../harness/support/nodes/processes.ts';
 import { SHORT_HEARTBEAT_TIMEOUT } from '../../harness/support/nodes/timeouts.ts';
+import { bearer, TestTokensFile } from '../../harness/support/tokens-file.ts';
 import { waitFor } from '../../harness/support/wait.ts';
 import { DEAD_MAX } from '../../src/lib/protocol/consumers/limits.ts';
 
@@ -401,6 +402,21 @@ describe('the metrics of the alerts', { concurrency: 4 }, () => {
     await waitFor('a 507', async () => (await append(master, body)).status === 507);
     await metrics.expect(master, { full: 1 });
   });
+
+  defineCase(
+    'report an invalid tokens file, and the version in use',
+    { refused: 'replicated_log_tokens_file_refused' },
+    async (t, metrics) => {
+      const file = new TestTokensFile(t, { prometheus: { role: 'read' } });
+      const { url } = await startSecondary(t, file.environment);
+      const node = { url, headers: bearer('prometheus') };
+      await metrics.expect(node, { refused: 0 });
+      file.replace('{');
+      await metrics.until(node, { refused: 1 });
+      const { body } = await request(`${url}/metrics`, node);
+      assert(body.includes(`_refused{version="${file.version}"} 1`));
+    },
+  );
 
   defineCase(
     'report the validity of the certificate',

@@ -68,6 +68,7 @@ const HEALTHY_NODE = {
   replicated_log_disk_full: 0,
   replicated_log_certificate_start_timestamp_seconds: 0,
   replicated_log_certificate_expiry_timestamp_seconds: 1e9,
+  'replicated_log_tokens_file_refused{version="33333333"}': 0,
   replicated_log_last_backup_timestamp_seconds: 1,
 };
 

@@ -33,6 +33,7 @@ export const FIXTURES = {
   commands: ['23b222cc', V0_11_0, V0_12_0],
   'read-model': ['3e8f631c', V0_11_0, V0_12_0],
   'lost-statement': ['67a1c23f'],
+  'named-tokens': ['0e3ed70e'],
 } as const;
 
 export type Scenario = keyof typeof FIXTURES;

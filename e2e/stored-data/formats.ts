@@ -32,6 +32,7 @@ export const FORMATS = {
   'replicated-log/2 with openMs records': sign('70c6cdc', 'fixed', LOG, '{"openMs":'),
   'replicated-log/2 with time records': sign('628d6e2', 'fixed', LOG, '{"time":'),
   'replicated-log/2 with tags': sign('35bc2356', 'fixed', LOG, '"tags":'),
+  'replicated-log/2 with ~by: tags': sign('0e3ed70e', 'named-tokens', LOG, '~by:shop'),
   'replicated-log-index/1': sign('35bc2356', 'fixed', INDEX),
   'replicated-log-index/2': sign('c435f7b3', 'fixed', INDEX),
   'replicated-log-lookup/1': sign('c435f7b3', 'rare', /^lookup-\d+\.bin$/),

@@ -8,6 +8,7 @@ import { writeCommands } from './commands.ts';
 import { writeFixedCluster } from './fixed-cluster.ts';
 import { FIXTURES, locateFixture, type Scenario, saveFixture } from './fixtures.ts';
 import { writeDeliveredKey, writeMembers } from './members.ts';
+import { writeNamedEntries } from './named-tokens.ts';
 import { writeOutbox } from './outbox.ts';
 import { writeRareFiles } from './rare-files.ts';
 import { writeLostStatement, writeReadModel } from './read-model.ts';
@@ -24,6 +25,7 @@ const WRITERS: Record<Scenario, (build: Build, root: string) => Promise<unknown>
   commands: writeCommands,
   'read-model': writeReadModel,
   'lost-statement': writeLostStatement,
+  'named-tokens': writeNamedEntries,
 };
 
 for (const scenario of Object.keys(FIXTURES) as Scenario[]) {

@@ -15,15 +15,15 @@ class Service {
   readonly consumed = new Set<string>();
   readonly errors: unknown[] = [];
   readonly #stopWriting = new AbortController();
-  readonly #stopReading = new AbortController();
+  readonly #stopAll = new AbortController();
   readonly #writers: Promise<unknown>;
   readonly #readers: Promise<unknown>;
 
   /** @param token also the tag of its messages */
   constructor(nodes: readonly string[], token: string) {
-    const log = new ReplicatedLogClient({ nodes, token });
+    const { signal } = this.#stopAll;
+    const log = new ReplicatedLogClient({ nodes, token, signal });
     const tags = [token];
-    const { signal } = this.#stopReading;
     let count = 0;
     const write = (send: (message: string) => Promise<unknown>) => async () => {
       while (!this.#stopWriting.signal.aborted) {
@@ -44,22 +44,17 @@ class Service {
     ]);
     this.#readers = this.#runAll([
       async () => {
-        for await (const { message } of log.tail({ tags, signal })) this.tailed.add(message);
+        for await (const { message } of log.tail({ tags })) this.tailed.add(message);
       },
-      () => log.consume(token, { tags, signal }, ({ message }) => void this.consumed.add(message)),
+      () => log.consume(token, { tags }, ({ message }) => void this.consumed.add(message)),
     ]);
   }
 
   #runAll(calls: readonly (() => Promise<unknown>)[]): Promise<unknown> {
     const record = (error: unknown) => {
-      if (!this.#stopReading.signal.aborted) this.errors.push(error);
+      if (!this.#stopAll.signal.aborted) this.errors.push(error);
     };
     return Promise.all(calls.map((call) => call().catch(record)));
-  }
-
-  /** Resolves when each call has ended by itself. */
-  get ended(): Promise<unknown> {
-    return Promise.all([this.#writers, this.#readers]);
   }
 
   async untilProgress(): Promise<void> {
@@ -83,8 +78,8 @@ class Service {
 
   stop(): Promise<unknown> {
     this.#stopWriting.abort();
-    this.#stopReading.abort();
-    return this.ended;
+    this.#stopAll.abort();
+    return Promise.all([this.#writers, this.#readers]);
   }
 }
 
@@ -124,7 +119,7 @@ it('rotates and revokes tokens through two failovers, without a failed request o
     billing: { role: 'append', tokens: ['billing-2'] },
     gone: { role: 'append', tokens: [] },
   });
-  await gone.ended;
+  await waitFor('each call of the revoked service to fail', () => gone.errors.length === 7);
   const statuses = gone.errors.map((error) =>
     error instanceof ProblemError ? error.status : error,
   );

@@ -14,10 +14,10 @@ export function atLeast(min: number): Range {
 }
 
 /** A node, with the certificate of its CA if this process does not trust that. */
-type Target = HasUrl & { readonly ca?: Buffer };
+type Target = HasUrl & { readonly ca?: Buffer; readonly headers?: Record<string, string> };
 
-export async function scrape({ url, ca }: Target): Promise<string> {
-  if (ca === undefined) return (await request(`${url}/metrics`)).body;
+export async function scrape({ url, ca, headers = {} }: Target): Promise<string> {
+  if (ca === undefined) return (await request(`${url}/metrics`, { headers })).body;
   const [response] = await once(get(`${url}/metrics`, { ca, agent: false }), 'response');
   return text(response);
 }

@@ -43,6 +43,7 @@ import { SECONDARY_BUGS } from './secondary-bugs.ts';
 import { STREAMS_BUGS } from './streams-bugs.ts';
 import { TAG_BUGS } from './tag-bugs.ts';
 import { TAIL_BUGS } from './tail-bugs.ts';
+import { TOKEN_BUGS } from './token-bugs.ts';
 import { TURN_BUGS } from './turn-bugs.ts';
 import { WORK_BUGS } from './work-bugs.ts';
 import { WRITE_CONCERN_BUGS } from './write-concern-bugs.ts';
@@ -86,6 +87,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...mutantsForFeature(METRIC_BUGS),
   ...mutantsForFeature(PYTHON_BUGS),
   ...mutantsForFeature(STREAMS_BUGS),
+  ...mutantsForFeature(TOKEN_BUGS),
 ];
 
 function mutantsForFeature(list: FeatureBugs): Mutant[] {

@@ -6,5 +6,6 @@ import './events.ts';
 import './entities.ts';
 import './disks.ts';
 import './proxies.ts';
+import './tokens.ts';
 
 console.log(`runtime: ${process.versions.bun ?? process.version} on ${process.platform}`);
