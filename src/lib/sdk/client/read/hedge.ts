@@ -5,7 +5,7 @@
  */
 
 import { CancelScope } from '../cancel-scope.ts';
-import { ProblemError } from '../errors.ts';
+import { isBadRequest, isUnauthorized, OtherLogError, ProblemError } from '../errors.ts';
 
 /** How long a node may take to send response headers before the next node is tried as well, in ms. */
 export const HEDGE_MS = 500;
@@ -48,7 +48,7 @@ export interface HedgeOptions<Value> {
    */
   readonly watch?: (url: string) => (isAborted: boolean) => void;
   send(attempt: ReadAttempt): Promise<Value>;
-  /** Whether another node is tried after this error. */
+  /** Whether another node is tried after this error. After a 401, all nodes are tried. */
   isRetryable(error: unknown): boolean;
   /** Whether a failure is returned at once unless a hedge is pending, for a caller with its own retry loop. */
   readonly failsFast?: boolean;
@@ -80,7 +80,8 @@ export function hedge<Value>(
   outer: CancelScope,
   options: HedgeOptions<Value>,
 ): Promise<Winner<Value>> {
-  const { isRetryable, mayHedgeTo } = options;
+  const { mayHedgeTo } = options;
+  const isRetryable = (error: unknown) => options.isRetryable(error) || isUnauthorized(error);
   const untried = [...options.urls];
   const attempts: AttemptState[] = [];
   let timer: NodeJS.Timeout | undefined;
@@ -128,9 +129,13 @@ export function hedge<Value>(
       // Any other rejection, such as a 403 from one node's proxy, counts only when the earlier nodes have failed.
       const decisive = attempts.find((state) => state === pending || !isRetryable(state.error));
       if (decisive?.phase === 'failed') return fail(decisive.error);
-      const isLast = options.failsFast || untried.length === 0;
+      const errors = attempts.map((state) => state.error);
+      const unauthorized = errors.find(isUnauthorized);
+      const isLast = (options.failsFast && !unauthorized) || untried.length === 0;
       if (pending === undefined && isLast) {
-        return fail(options.combineErrors(attempts.map((state) => state.error)));
+        const others = errors.filter((failure) => !isUnauthorized(failure));
+        if (unauthorized && !others.some(showsAcceptedToken)) return fail(unauthorized);
+        return fail(options.combineErrors(others));
       }
       if (pending === undefined) start(untried[0]);
       else startHedge();
@@ -179,6 +184,12 @@ export function hedge<Value>(
 
     start(untried[0]);
   });
+}
+
+/** A proxy's response shows nothing, and a node that sends `bad-request` can never serve the read. */
+function showsAcceptedToken(error: unknown): boolean {
+  if (!(error instanceof ProblemError)) return error instanceof OtherLogError;
+  return !error.problem.startsWith('http-') && !isBadRequest(error);
 }
 
 function isConclusive(error: unknown): boolean {

@@ -8,6 +8,7 @@ import { splitEventId } from '../../../protocol/reads/event-id-format.ts';
 import type { CancelScope } from '../cancel-scope.ts';
 import type { ResponseHead } from '../response-head.ts';
 import type { LogReset } from '../responses.ts';
+import { addFilter, type TagFilter } from '../tags.ts';
 import type { Transport } from '../transport.ts';
 import { fetchPosition, type Position, parsePosition } from './position.ts';
 
@@ -26,6 +27,7 @@ type LogEnd = Position & { readonly id: string };
 /**
  * Resolves with a reset once the entry `id` is known to be lost, or with null once the node can
  * decide by itself.
+ * @param tags the tail's filter, without which a token with `reads` cannot read
  * @param isWaiting whether the tail is still at `id`
  * @throws the reason why the scope ended
  */
@@ -34,13 +36,14 @@ export async function waitForLostPosition(
   scope: CancelScope,
   urls: readonly string[],
   id: string,
+  tags: TagFilter | undefined,
   isWaiting: () => boolean,
 ): Promise<LostPosition | null> {
   const lost = splitEventId(id);
   for (let pauseMs = FIRST_CHECK_MS; ; pauseMs *= 2) {
     await scope.sleep(Math.min(pauseMs, transport.tailCheckMs));
     if (!isWaiting()) return null;
-    const end = await fetchLogEnd(transport, scope, urls);
+    const end = await fetchLogEnd(transport, scope, urls, tags);
     // The end of an empty log has no id that shows whether it is the same log.
     if (end === null || end.logId === null || end.length === 0) continue;
     const kept = splitEventId(end.id);
@@ -61,8 +64,11 @@ async function fetchLogEnd(
   transport: Transport,
   scope: CancelScope,
   urls: readonly string[],
+  tags: TagFilter | undefined,
 ): Promise<LogEnd | null> {
-  const request = { path: '/messages?readConcern=linearizable&last=0' };
+  const query = new URLSearchParams('readConcern=linearizable&last=0');
+  addFilter(query, tags);
+  const request = { path: `/messages?${query}` };
   const read = (_body: unknown, { headers }: ResponseHead) => ({
     ...parsePosition(headers),
     id: headers.get('log-position') ?? '',

@@ -3,8 +3,9 @@
  * `/messages`.
  */
 
+import { readHealth } from '../admin/health.ts';
 import type { CancelScope } from '../cancel-scope.ts';
-import { NoAnswerError } from '../errors.ts';
+import { NoAnswerError, ProblemError } from '../errors.ts';
 import type { HeaderReader } from '../response-head.ts';
 import { parseLogId, type Transport } from '../transport.ts';
 
@@ -54,7 +55,12 @@ export async function fetchPosition(
     const opened = await transport.open(scope, url, POSITION_REQUEST);
     opened.scope.close();
     return parsePosition(opened.response.headers);
-  } catch {
-    return null;
+  } catch (error) {
+    if (!(error instanceof ProblemError && error.status === 403)) return null;
+    // A token with `reads` needs a filter, but `/health` needs no token.
+    const health = await transport
+      .requestJson(scope, url, { path: '/health' }, readHealth)
+      .catch(() => null);
+    return health && { ...health, logId: health.logId && encodeURIComponent(health.logId) };
   }
 }

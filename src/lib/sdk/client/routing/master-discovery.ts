@@ -40,9 +40,10 @@ interface Claim extends AssumedMaster {
 
 /**
  * Queries all nodes in parallel, and resolves as soon as enough of them have responded.
- * @param forwards probes whether a member forwards to the master, and never rejects; without it
- *   only the master is accepted
- * @throws NoAnswerError if no master responds now, but one may later
+ * @param forwards probes whether a member forwards to the master, and rejects only with a 401;
+ *   without it only the master is accepted
+ * @throws NoAnswerError if no master responds now, but one may later; that 401 if every responding
+ *   node has sent it
  */
 export function findMaster(
   urls: readonly string[],
@@ -66,7 +67,10 @@ export function findMaster(
           const current = search.forwarders.find(({ url }) => url === member.url);
           if (isForwarded && current !== undefined) resolve(current);
         });
-        probes.set(member.url, probe);
+        probes.set(
+          member.url,
+          probe.catch((error) => search.addUnauthorized(error)),
+        );
       }
     };
     const responses = urls.map(async (url) => {
@@ -98,6 +102,8 @@ class MasterSearch {
   readonly #urls: readonly string[];
   readonly #claims: Claim[] = [];
   readonly #healths = new Map<string, Health>();
+  /** The 401s of forwarding probes, at most one for each node. */
+  readonly #unauthorized: unknown[] = [];
   #newest: KnownMaster | null = null;
   #failure: unknown;
 
@@ -108,6 +114,10 @@ class MasterSearch {
   /** Records a failed health request. */
   addFailure(error: unknown): void {
     this.#failure = preferSetupError(this.#failure, error);
+  }
+
+  addUnauthorized(error: unknown): void {
+    this.#unauthorized.push(error);
   }
 
   /** Records the health of a node. */
@@ -160,6 +170,8 @@ class MasterSearch {
     if (this.#healths.size === 0 && this.#failure instanceof NoAnswerError) {
       throw allNodesUnreachable(this.#urls, this.#failure);
     }
+    if (this.#healths.size > 0 && this.#unauthorized.length === this.#healths.size)
+      throw this.#unauthorized[0];
     if (this.#isElection) throw this.#electionError();
     const { message } = (this.#failure ?? {}) as Partial<Error>;
     throw new NoAnswerError(`no master responds${message === undefined ? '' : `; ${message}`}`);

@@ -7,7 +7,13 @@
 import { type KnownMaster, readKnownMaster } from '../admin/health.ts';
 import type { Backoff } from '../backoff.ts';
 import { CancelScope } from '../cancel-scope.ts';
-import { isRetryable, NoAnswerError, ProblemError, retryAfterMs } from '../errors.ts';
+import {
+  isRetryable,
+  isUnauthorized,
+  NoAnswerError,
+  ProblemError,
+  retryAfterMs,
+} from '../errors.ts';
 import type { ResponseHead } from '../response-head.ts';
 import type { AckProgress } from '../stall-warning.ts';
 import { type NodeRequest, preferWait, type Transport } from '../transport.ts';
@@ -135,6 +141,8 @@ export class CallRetries {
   readonly #nodes: NodePool;
   /** The highest epoch of a master hint that was followed without a search. */
   #followedEpoch = -1;
+  /** The URLs that have responded with 401 since the last success. */
+  readonly #unauthorizedAt = new Set<string>();
   /**
    * The master that `not-master` rejections keep naming, and the time of the first such rejection.
    * That master may not be among the client's nodes.
@@ -157,6 +165,7 @@ export class CallRetries {
     this.backoff.succeeded();
     this.backoff.stallWarning?.noteAcks(result, waitMs);
     this.#unlistedMaster = null;
+    this.#unauthorizedAt.clear();
   }
 
   /** Calls `reroute`, and backs off. */
@@ -167,8 +176,8 @@ export class CallRetries {
   }
 
   /**
-   * Chooses the next node. Returns the minimum backoff in ms, or null if the error names a newer
-   * master, which is tried at once. Rethrows an error that is not retryable.
+   * Chooses the next node. Returns the minimum backoff in ms, or null to retry at once, as when
+   * the error names a newer master. Rethrows an error that is not retryable.
    */
   reroute(route: AssumedMaster, error: unknown): number | null {
     const { url } = route;
@@ -177,6 +186,12 @@ export class CallRetries {
       this.#nodes.forgetMaster(url);
       this.#unlistedMaster = null;
       if (!isRetryableFailure(route, error)) throw error;
+      if (isUnauthorized(error)) {
+        // The 401 counts once a new search has led to the same node.
+        if (this.#unauthorizedAt.has(url)) throw error;
+        this.#unauthorizedAt.add(url);
+        return null;
+      }
     } else {
       if (this.#isUnlistedTooLong(hint)) throw error;
       // A stale node may name the previous master. Following that hint again would loop.
@@ -215,8 +230,10 @@ export function parseMasterHint(error: unknown): KnownMaster | null {
 }
 
 /** Whether a request that has failed at this node may succeed later, or at another one. */
-export function isRetryableFailure({ isKnown }: AssumedMaster, error: unknown): boolean {
+export function isRetryableFailure({ isKnown, epoch }: AssumedMaster, error: unknown): boolean {
   if (isRetryable(error) || parseMasterHint(error) !== null) return true;
+  // The node may no longer be the elected master.
+  if (isUnauthorized(error)) return epoch !== null;
   const problem = error instanceof ProblemError ? error.problem : null;
   // A 405 means that a secondary now runs at the master's former address.
   return problem === 'out-of-order' || (isKnown && problem === 'method-not-allowed');

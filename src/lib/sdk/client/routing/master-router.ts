@@ -6,7 +6,7 @@
 
 import { type Health, type KnownMaster, readHealth, readKnownMaster } from '../admin/health.ts';
 import { CancelScope } from '../cancel-scope.ts';
-import { ProblemError } from '../errors.ts';
+import { isUnauthorized, ProblemError } from '../errors.ts';
 import { reportUnresponsive } from '../read/unresponsive.ts';
 import type { Transport } from '../transport.ts';
 import { type AssumedMaster, findMaster } from './master-discovery.ts';
@@ -145,7 +145,10 @@ export class MasterRouter {
     this.#directRetryAt = performance.now() + DIRECT_RETRY_MS;
   }
 
-  /** Whether the member forwards requests and reaches the master. */
+  /**
+   * Whether the member forwards requests and reaches the master.
+   * @throws ProblemError for a 401, which shows neither
+   */
   async #forwards(outer: CancelScope, url: string): Promise<boolean> {
     const scope = new CancelScope([outer]);
     scope.expireIn(PROBE_MS);
@@ -153,6 +156,7 @@ export class MasterRouter {
       await this.#transport.open(scope, url, FORWARDING_PROBE);
       return true;
     } catch (error) {
+      if (isUnauthorized(error)) throw error;
       return (
         error instanceof ProblemError && error.status < 500 && ![408, 421].includes(error.status)
       );

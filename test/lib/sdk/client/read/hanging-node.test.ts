@@ -189,11 +189,11 @@ describe('a node that is only slow', { concurrency: true }, () => {
 
   it('fails with the error that a read without hedging would return', async (t) => {
     const [slow, last] = [await hangingNode(t), await hangingNode(t)];
-    const rejecting = await fakeNode(t, rejectWith(401, 'unauthorized'));
+    const rejecting = await fakeNode(t, rejectWith(403, 'forbidden'));
     const reading = clientWithoutTimeouts([slow, rejecting, last]).read({ minSeq: 1 });
     await waitFor('the last hedge', () => last.open.size === 1 && slow.open.size === 1);
     for (const res of slow.open) res.destroy();
-    await assert.rejects(reading, { problem: 'unauthorized' });
+    await assert.rejects(reading, { problem: 'forbidden' });
   });
 
   it('is preferred for members if it is the master and the other nodes have no list', async (t) => {

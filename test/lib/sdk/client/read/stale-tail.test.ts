@@ -37,6 +37,16 @@ describe('a tail at a node without a master', () => {
     assert.deepEqual(tail.seqs, [1, 2]);
   });
 
+  it('also moves if its token may not read without a filter', async (t) => {
+    const { stale, ahead } = await servePartitioned(t);
+    const { fetch } = globalThis;
+    t.mock.method(globalThis, 'fetch', async (url: string, init: RequestInit) =>
+      init.method === 'HEAD' ? new Response(null, { status: 403 }) : fetch(url, init),
+    );
+    const tail = await new RecordedTail(t, clientOf([stale, ahead], NO_CHECKS), LOCAL).until(2);
+    assert.deepEqual(tail.seqs, [1, 2]);
+  });
+
   it('also moves if it yields batches', async (t) => {
     const { stale, ahead } = await servePartitioned(t);
     const options = { ...LOCAL, signal: AbortSignal.timeout(DEADLINE_MS) };
