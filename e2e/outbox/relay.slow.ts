@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import pg from 'pg';
+import { createTokensFile } from '../../harness/sdk/client/named-tokens.ts';
 import { startProxy } from '../../harness/support/http/http-proxy.ts';
 import { startDegraded } from '../../harness/support/nodes/local.ts';
 import { OutboxRig, sharePostgres } from '../../harness/support/outbox.ts';
@@ -112,6 +113,17 @@ describe('a relay', { skip: skipWithoutPostgres, concurrency: 4 }, () => {
       assert.deepEqual(await rig.relayAll(), ['a', 'b']);
     });
   }
+
+  test('with a named token is the writer, and keeps and reports a row with 16 tags', async (t) => {
+    const rig = await OutboxRig.start(t, postgres.url, { log: { env: createTokensFile(t).env } });
+    await rig.outbox.add(rig.pool, { message: 'a', tags: range(1, 16).map(String) });
+    await rig.add('b');
+    rig.startRelay({ log: rig.connect(rig.server.urls, 'mail') });
+    assert.deepEqual(await rig.drain(), ['b']);
+    assert.equal((await rig.log.get(1)).by, 'mail');
+    const { error, id } = await waitFor('a report', () => rig.errors[0]);
+    assert.match(`${id} ${error.message}`, /^1 .*at most 15 tags/);
+  });
 
   test("fails no row after a proxy's 400", async (t) => {
     const rig = await OutboxRig.start(t, postgres.url);

@@ -3,9 +3,11 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
 import { removeMark } from '../../harness/backup/support.ts';
+import { createTokensFile } from '../../harness/sdk/client/named-tokens.ts';
 import { sharePostgres } from '../../harness/support/outbox.ts';
 import { skipWithoutPostgres } from '../../harness/support/postgres.ts';
 import { waitFor } from '../../harness/support/wait.ts';
+import { ReadModel } from '../../src/postgres.ts';
 import { startRig } from './rig.ts';
 
 type Rig = Awaited<ReturnType<typeof startRig>>;
@@ -69,16 +71,25 @@ describe('the checkpoint of a read model', { skip: skipWithoutPostgres, concurre
   });
 
   test('continues after three failovers without a follower, and a trim up to it', async (t) => {
-    const rig = await startRig(t, postgres.url, { log: { nodes: 3 } });
+    const rig = await startRig(t, postgres.url, {
+      log: { nodes: 3, env: createTokensFile(t).env },
+    });
     await applyAll(rig, 1);
     for (const n of [2, 3, 4]) {
       await rig.base.server.master();
       await rig.log.handOver();
       await rig.append(n);
     }
-    assert.equal((await rig.model.status()).nextSeq, 2);
+    // It needs no read without its filter.
+    const model = new ReadModel(
+      rig.pool,
+      rig.base.connect(rig.base.server.urls, 'counter'),
+      rig.settings,
+    );
+    assert.equal((await model.status()).nextSeq, 2);
     await rig.log.trim(2);
-    assert.deepEqual(await applyAll(rig), [1, 2, 3, 4]);
+    rig.follow({ model });
+    assert.deepEqual(await rig.catchUp(model), [1, 2, 3, 4]);
   });
 
   test('reports a trim past it, whose gap only a new name with from accepts', async (t) => {
