@@ -9,20 +9,24 @@ const TOKENS = { API_TOKEN: 'api-token-0123456789', CLUSTER_TOKEN: 'cluster-toke
 const { API_TOKEN } = TOKENS;
 const needs = (name: string) => `the node needs a token; set ${name}`;
 const rejects = (name: string) =>
-  `the node rejects the token in ${name}; set it to the value that the nodes have`;
+  `the node rejects the token in ${name}; check that it is correct, and not revoked`;
 
 const CASES: readonly [args: string, variables: object, detail: string][] = [
-  ['append a', {}, needs('APPEND_TOKEN or API_TOKEN')],
+  ['append a', {}, needs('APPEND_TOKEN')],
   ['append a', { APPEND_TOKEN: 'wrong' }, rejects('APPEND_TOKEN')],
-  ['read', {}, needs('API_TOKEN')],
+  ['read', {}, needs('READ_TOKEN')],
   ['tail', { READ_TOKEN: 'wrong' }, rejects('READ_TOKEN')],
-  ['consume jobs -- cat', {}, needs('API_TOKEN')],
-  ['consumers', {}, needs('API_TOKEN')],
+  ['consume jobs -- cat', {}, needs('APPEND_TOKEN')],
+  ['consumers', {}, needs('READ_TOKEN')],
   ['trim --before 1', {}, needs('API_TOKEN')],
-  ['members', {}, needs('API_TOKEN')],
+  ['members', {}, needs('READ_TOKEN')],
   ['members remove b', { API_TOKEN }, needs('CLUSTER_TOKEN')],
   ['handover', { API_TOKEN, CLUSTER_TOKEN: 'wrong' }, rejects('CLUSTER_TOKEN')],
-  ['streams --port 0', { READ_TOKEN: 'unused' }, needs('API_TOKEN')],
+  [
+    'streams --port 0',
+    { READ_TOKEN: 'unused' },
+    needs("API_TOKEN to the gateway's own token with the role admin"),
+  ],
 ];
 
 it('a command without the right token exits with 1, and names the variable', {

@@ -169,7 +169,7 @@ describe('`health` with retention', () => {
   it('reports that consumers are not checked without the token', async (t) => {
     const tokens = { API_TOKEN: 'the-token-of-clients', CLUSTER_TOKEN: 'the-token-of-members' };
     const node = await startRecovered(t, [], { RETAIN_MESSAGES: 10, RETAIN_MS: 0, ...tokens });
-    assert.equal((await runHealth(t, node, /consumers are not checked: set API_TOKEN/)).code, 0);
+    assert.equal((await runHealth(t, node, /consumers are not checked: set READ_TOKEN/)).code, 0);
   });
 
   for (const [name, responds, expected] of [

@@ -28,7 +28,9 @@ export function explainRejection(
   if (problem === 'not-found')
     return reject('the nodes have no GET /backup: check --nodes, and the routes of any proxy');
   if (problem === 'unauthorized')
-    return reject("401 unauthorized: set READ_TOKEN or API_TOKEN to one of the cluster's tokens");
+    return reject(
+      '401 unauthorized: set READ_TOKEN to a valid token; API_TOKEN and APPEND_TOKEN take precedence',
+    );
   if (end === null) return error;
   if (problem === 'log-mismatch') {
     const logs = `${end.logId}, but the cluster has ${fields.logId}`;

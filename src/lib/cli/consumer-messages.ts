@@ -24,8 +24,8 @@ export async function listPending({ call, client, name }: ActionCall): Promise<v
     const due = one.dueAt && formatDistance(Date.parse(one.dueAt) - now);
     return { ...formatRow(one), state: one.state, key: one.key, due };
   });
-  const columns = ['seq', 'state', 'key', 'attempts', 'due', 'error', 'message'] as const;
-  await printList(call, messages, table(rows, columns));
+  const columns = ['seq', 'state', 'key', 'attempts', 'due', 'error', 'by', 'message'] as const;
+  await printList(call, messages, table(rows, columns, 'by'));
   if (!call.isJson && key === undefined && messages.some((one) => one.key !== undefined))
     note('--key KEY also lists the messages that wait behind one of these');
 }
@@ -35,7 +35,7 @@ export async function listDead({ call, client, name }: ActionCall): Promise<void
   await printList(
     call,
     letters,
-    table(letters.map(formatRow), ['seq', 'attempts', 'error', 'message']),
+    table(letters.map(formatRow), ['seq', 'attempts', 'error', 'by', 'message'], 'by'),
   );
 }
 
@@ -137,8 +137,14 @@ function parseListFlags(call: Call) {
   return { tags, from: call.positiveInt('from'), limit: call.positiveInt('limit') };
 }
 
-function formatRow({ seq, attempt, error = '-', message = '-' }: Omit<PendingMessage, 'state'>) {
-  return { seq, attempts: attempt, error: formatCell(error), message: formatCell(message) };
+function formatRow({
+  seq,
+  attempt,
+  error = '-',
+  by,
+  message = '-',
+}: Omit<PendingMessage, 'state'>) {
+  return { seq, attempts: attempt, error: formatCell(error), by, message: formatCell(message) };
 }
 
 function formatCell(text: string): string {

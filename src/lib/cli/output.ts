@@ -83,19 +83,24 @@ export const COLUMNS: Options = {
     value: null,
     help: 'print the tags before each message, joined by commas and followed by a tab',
   },
+  'show-writer': {
+    value: null,
+    help: 'print the name of the token that appended each message, or -, before its tags',
+  },
 };
 
 /**
- * Formats an entry as JSON, or as its message, preceded by seq and time with `--long` and by
- * its tags with `--show-tags`. On a terminal, control characters are escaped so that a message
- * cannot affect anything beyond its own line.
+ * Formats an entry as JSON, or as its message, preceded by seq and time with `--long`, its writer with
+ * `--show-writer` and its tags with `--show-tags`. On a terminal, control characters are escaped so
+ * that a message cannot affect anything beyond its own line.
  */
 export function entryLine(call: Call, entry: Entry): string {
   if (call.isJson) return printableJson(entry);
   const message = process.stdout.isTTY ? escapeControls(entry.message) : entry.message;
-  const text = call.has('show-tags')
+  const tagged = call.has('show-tags')
     ? `${escapeControls(entry.tags?.join() ?? '')}\t${message}`
     : message;
+  const text = call.has('show-writer') ? `${escapeControls(entry.by ?? '-')}\t${tagged}` : tagged;
   return call.has('long') ? `${entry.seq}\t${localTime(entry.time)}\t${text}` : text;
 }
 

@@ -1,5 +1,5 @@
-/** The warnings of `health` about nodes whose settings differ from the master's. */
-import type { MasterHealth } from '../../client.ts';
+/** The warnings of `health` about nodes whose settings or tokens differ. */
+import type { Health, MasterHealth } from '../../client.ts';
 import { formatDuration } from './duration.ts';
 
 export function listSettingWarnings(health: MasterHealth): string[] {
@@ -25,6 +25,33 @@ export function listSettingWarnings(health: MasterHealth): string[] {
   }
   const suspension = `retention is suspended and the log grows, because no majority of the members has the retention of the master ${nodeId}`;
   return retentionSuspended ? [suspension, ...warnings] : warnings;
+}
+
+/**
+ * Warns wherever a revoked token may still work.
+ * @param names all nodes of the cluster, including those without a health report
+ */
+export function listTokensWarnings(
+  nodes: readonly Pick<Health, 'nodeId' | 'tokensFile'>[],
+  names: readonly string[],
+): string[] {
+  if (!nodes.some(({ tokensFile }) => tokensFile)) return [];
+  const warnings = nodes
+    .filter(({ tokensFile }) => tokensFile?.refused)
+    .map(
+      ({ nodeId }) =>
+        `the TOKENS_FILE of ${nodeId} is missing or invalid, so its earlier tokens still work; see tokens-refused in its log`,
+    );
+  const versions = new Map(nodes.map((node) => [node.nodeId, node.tokensFile?.version ?? 'none']));
+  const list = Array.from(versions, ([id, version]) => `${id} has ${version}`).join(', ');
+  if (new Set(versions.values()).size > 1)
+    warnings.push(`the nodes use different versions of TOKENS_FILE: ${list}`);
+  const unknown = [...new Set(names)].filter((name) => !versions.has(name)).join(', ');
+  if (unknown)
+    warnings.push(
+      `the version of TOKENS_FILE is unknown on ${unknown}: each node must be in --nodes, and respond`,
+    );
+  return warnings;
 }
 
 function formatValue(name: string, value: string): string {

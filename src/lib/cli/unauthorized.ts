@@ -11,12 +11,12 @@ class TokenError extends ProblemError {}
 
 /**
  * Returns any other error unchanged.
- * @param needed the variables whose token has the right for the request
+ * @param needed the variable for the least token that has the right for the request
  * @param sources the variables from which the request took its token
  */
 export function explainUnauthorized(
   error: unknown,
-  needed = 'API_TOKEN',
+  needed: string,
   sources: readonly string[] = CLIENT_VARIABLES,
 ): unknown {
   if (!(error instanceof ProblemError) || error instanceof TokenError) return error;
@@ -26,6 +26,6 @@ export function explainUnauthorized(
   const detail =
     sent === undefined
       ? `the node needs a token; set ${needed}`
-      : `the node rejects the token in ${sent}; set it to the value that the nodes have`;
+      : `the node rejects the token in ${sent}; check that it is correct, and not revoked`;
   return new TokenError(status, problem, detail, fields);
 }

@@ -26,6 +26,7 @@ type Report = (text: string, fields: object) => void;
 
 export const consume: Command = {
   name: 'consume',
+  tokenVariable: 'APPEND_TOKEN',
   summary: 'run a program for each message, sharing the work with other workers',
   operands: 'NAME -- COMMAND [ARGUMENT...]',
   verbatimFrom: 1,
@@ -75,7 +76,7 @@ COMMAND runs without a shell, and gets the message on stdin. Exit code 0 acknowl
 COMMAND can override its exit code by writing to the file $REPLICATED_LOG_OUTCOME: 'snooze DURATION' postpones the message without using an attempt, and 'permanent [REASON]' makes it a dead letter at once.
 A DURATION is in seconds, or has units: 500ms, 30m, 1h30m, 2d. Without --delay, --retry-delay or a rate limit, an existing consumer keeps its value.
 The message has no final newline, so a shell script reads it with message=$(cat), not with read.
-The environment of COMMAND also has REPLICATED_LOG_CONSUMER, REPLICATED_LOG_SEQ, REPLICATED_LOG_TIME, REPLICATED_LOG_TAGS, REPLICATED_LOG_ATTEMPT and REPLICATED_LOG_IDEMPOTENCY_KEY.
+The environment of COMMAND also has REPLICATED_LOG_CONSUMER, REPLICATED_LOG_SEQ, REPLICATED_LOG_TIME, REPLICATED_LOG_TAGS, REPLICATED_LOG_BY, REPLICATED_LOG_ATTEMPT and REPLICATED_LOG_IDEMPOTENCY_KEY.
 ${TOKEN_NOTE}`,
 
   async run(call) {

@@ -21,8 +21,8 @@ export const health: Command = {
     watch: { value: null, help: 'keep polling until Ctrl-C, and print each change' },
     ...NODES,
   },
-  notes: `STATUS of a secondary or read replica is its status according to the master. LAG is how many messages it is behind.
-Warnings name a log or disk that is four fifths full, each consumer whose oldest unfinished message has used half of the retention, the nodes whose retention, size limits, DEFAULT_W or tokens differ from the master's, why a node does not respond, injected partitions, and a log whose time is ahead of the master's clock. ${TOKEN_NOTE}
+  notes: `STATUS of a secondary or read replica is its status according to the master. LAG is how many messages it is behind. TOKENS is its version of TOKENS_FILE.
+Warnings name a log or disk that is four fifths full, each consumer whose oldest unfinished message has used half of the retention, the nodes whose retention, size limits, DEFAULT_W or tokens differ from the master's, an invalid TOKENS_FILE, why a node does not respond, injected partitions, and a log whose time is ahead of the master's clock. ${TOKEN_NOTE}
 The exit code is 0 if the cluster accepts appends, otherwise 69. Before it reports an outage, the command retries for 5 s. A restart does not help a full log or disk, so use /livez as a liveness probe.`,
 
   async run(call) {
@@ -58,7 +58,13 @@ function eraseSequence(previous: string): string {
 
 function formatReport(report: ClusterReport): string {
   const { status, summary, nodes, warnings } = report;
-  const rows = table(nodes, ['node', 'role', 'status', 'epoch', 'length', 'lag', 'url']);
+  const hasFile = nodes.some(({ tokensFile }) => tokensFile);
+  const addTokens = (row: NodeRow) => {
+    const version = row.tokensFile?.version ?? (row.epoch === null ? 'unknown' : 'none');
+    return { ...row, tokens: hasFile ? version : null };
+  };
+  const columns = ['node', 'role', 'status', 'epoch', 'length', 'lag', 'tokens', 'url'] as const;
+  const rows = table(nodes.map(addTokens), columns, 'tokens');
   return [
     rows,
     ...formatRoom(report),

@@ -120,6 +120,7 @@ export class Runner {
       REPLICATED_LOG_SEQ: String(entry.seq),
       REPLICATED_LOG_TIME: entry.time ?? '',
       REPLICATED_LOG_TAGS: entry.tags?.join() ?? '',
+      REPLICATED_LOG_BY: entry.by ?? '',
       REPLICATED_LOG_ATTEMPT: String(entry.attempt),
       REPLICATED_LOG_IDEMPOTENCY_KEY: entry.idempotencyKey,
       REPLICATED_LOG_OUTCOME: outcomePath,
