@@ -22,20 +22,20 @@ interface Workload {
 }
 
 const WORKLOADS: readonly Workload[] = [
-  { name: 'one at a time', atOnce: 1, steps: 2000, hasTags: false },
-  { name: '64 at once', atOnce: 64, steps: 500, hasTags: false },
-  { name: '2,000 at once', atOnce: 2000, steps: 50, hasTags: false },
-  { name: '2,000 at once, with 3 tags', atOnce: 2000, steps: 50, hasTags: true },
+  { name: 'one at a time', atOnce: 1, steps: 300, hasTags: false },
+  { name: '64 at once', atOnce: 64, steps: 200, hasTags: false },
+  { name: '2,000 at once', atOnce: 2000, steps: 30, hasTags: false },
+  { name: '2,000 at once, with 3 tags', atOnce: 2000, steps: 30, hasTags: true },
 ];
 
 export const tokens: Scenario = {
   name: 'tokens',
-  shows: 'appends with a named token and with a shared one, on three nodes with disks',
+  shows: 'appends with a named token and with a shared one, on three nodes with FSYNC=never',
   async run() {
     const TOKENS_FILE = join(temporaryDirectory(settings.diskDirectory), 'tokens.json');
     const billing = { role: 'append', sha256: [hash('sha256', 'billing')] };
     writeFileSync(TOKENS_FILE, JSON.stringify({ billing }));
-    const environment = { API_TOKEN: 'admin', APPEND_TOKEN: 'shared', TOKENS_FILE };
+    const environment = { API_TOKEN: 'admin', APPEND_TOKEN: 'shared', TOKENS_FILE, FSYNC: 'never' };
     // Each token has its own cluster, because a log without any tag takes shortcuts.
     const start = () =>
       startCluster(2, { disks: temporaryDirectory(settings.diskDirectory), environment });
