@@ -103,8 +103,12 @@ export class RecordBuffer {
     this.#addText(',"epoch":');
     this.#addNumber(epoch);
     if (key !== null) this.#addText(`,"key":${JSON.stringify(key)}${more ? ',"more":true' : ''}`);
-    if (tags) this.#addText(`,"tags":"${tags}"`);
-    this.#addText(',"message":');
+    // A concatenation would cost more than the additional calls.
+    if (tags) {
+      this.#addText(',"tags":"');
+      this.#addText(tags);
+    }
+    this.#addText(tags ? '","message":' : ',"message":');
     this.#addBytes(source, start, end);
     this.#addChecksum(first);
   }

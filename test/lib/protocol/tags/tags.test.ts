@@ -5,8 +5,10 @@ import { filterOf } from '../../../../harness/server/core/tags/support.ts';
 import { range } from '../../../../harness/support/range.ts';
 import {
   brokenTagRule,
+  hasTooManyTags,
   haveSameTags,
   isTagString,
+  setWriter,
   sizeOfTags,
 } from '../../../../src/lib/protocol/tags/tags.ts';
 import { placesMatching } from '../../../../src/lib/server/core/tags/index-match.ts';
@@ -48,6 +50,23 @@ describe('a tag string', () => {
     const others = ['a,b', 'b,a', 'a', 'a,b,c', 'A,b', ''];
     const results = others.map((other) => haveSameTags('a,b', other));
     assert.deepEqual(results, [true, true, false, false, false, false]);
+  });
+
+  it('equals one with another writer, or with none', () => {
+    for (const other of ['b,a,~by:mail', 'a,b']) assert(haveSameTags('a,b,~by:shop', other));
+    assert(!haveSameTags('a,~by:shop', 'b,~by:shop'));
+  });
+
+  it('gets its writer as the last tag, in place of any that it claims', () => {
+    const claimed = ['', 'a,x~by:b', '~by:ann', '~by:ann,a,~by:'];
+    const withWriter = (tag: string) => claimed.map((tags) => setWriter(tags, tag));
+    assert.deepEqual(withWriter(''), ['', 'a,x~by:b', '', 'a']);
+    assert.deepEqual(withWriter('~by:s'), ['~by:s', 'a,x~by:b,~by:s', '~by:s', 'a,~by:s']);
+  });
+
+  it('has too many tags if its writer is the 17th', () => {
+    const tagged = [0, 15, 16].map((count) => setWriter(Array(count).fill('a').join(), '~by:s'));
+    assert.deepEqual(tagged.map(hasTooManyTags), [false, false, true]);
   });
 
   it('counts as its bytes plus 20 for each tag', () => {

@@ -128,6 +128,12 @@ describe('a bulk append', () => {
     });
   }
 
+  it('rejects only the append that has 17 tags with its writer', () => {
+    const tags = ['~by:s', `${'a,'.repeat(16)}~by:s`, '~by:s'];
+    const { results } = setUp().place('a b c', { messages: { ...packMessages([...'abc']), tags } });
+    assert.deepEqual(results, ['0+1 seq 1 w=1 acked', '1+1 bad-tag', '2+1 seq 2 w=1 acked']);
+  });
+
   it('stores the appends that still fit in a nearly full log', () => {
     const { place } = setUp({ logBytesMax: 100 });
     assert.deepEqual(place('a b').results, ['0+1 seq 1 w=1 acked', '1+1 log-full']);

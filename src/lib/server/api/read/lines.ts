@@ -36,11 +36,15 @@ export function encodeLines(log: Log, { from, to }: SeqRange, ids?: EventIds): U
   const untaggedEnd = Buffer.from(formatLineEnd('', ids));
   /** The line ends of the entries that have tags, by their offset in the run. */
   const taggedEnds: (string | undefined)[] = [];
+  let run = { tags: '', end: '', extraBytes: 0 };
   for (let seq = from; seq <= to && log.tagBytes > 0; seq += 1) {
     const tags = log.tagsAt(seq);
-    const end = tags === '' ? undefined : formatLineEnd(tags, ids);
-    taggedEnds.push(end);
-    if (end !== undefined) size += Buffer.byteLength(end) - untaggedEnd.length;
+    if (tags !== run.tags) {
+      const end = formatLineEnd(tags, ids);
+      run = { tags, end, extraBytes: Buffer.byteLength(end) - untaggedEnd.length };
+    }
+    taggedEnds.push(tags === '' ? undefined : run.end);
+    size += run.extraBytes;
   }
   const starts: LineStart[] = [];
   for (let seq = from; seq <= to;) {

@@ -66,7 +66,7 @@ export class ChunkTags {
   /** The tag string of the message at `index`. */
   at(index: number): string {
     const [start, end] = [this.#bytesBefore(index), this.#bytesBefore(index + 1)];
-    return start === end ? '' : decoder.decode(this.#bytes.subarray(start, end));
+    return start === end ? '' : decodeTags(this.#bytes, start, end);
   }
 
   /** Drops the tags from the message at `index` on, which must not have been indexed. */
@@ -216,6 +216,20 @@ export class ChunkTags {
     }
     return found.reverse();
   }
+}
+
+/** The last decoded tag string that is ASCII. */
+let lastAscii = '';
+
+/** Decoding is slow, and neighbouring messages often have the same tags, such as only their writer. */
+function decodeTags(bytes: Uint8Array, start: number, end: number): string {
+  let isSame = end - start === lastAscii.length;
+  for (let at = start; isSame && at < end; at += 1)
+    isSame = bytes[at] === lastAscii.charCodeAt(at - start);
+  if (isSame) return lastAscii;
+  const tags = decoder.decode(bytes.subarray(start, end));
+  if (tags.length === end - start) lastAscii = tags;
+  return tags;
 }
 
 /**

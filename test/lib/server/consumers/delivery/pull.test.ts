@@ -282,3 +282,12 @@ it('a pull reports the ack of a dead letter that has been retried as ignored', (
   harness.begin({ ack: pull.taken, max: 0 }).confirm();
   harness.replicate().ended({ ...NOTHING, expired: pull.taken, ignored: pull.taken });
 });
+
+it('a pull lists the dead letters that it discards, and no other ack', () => {
+  const harness = consuming(2);
+  const ids = harness.take({ max: 2 });
+  const nack = ids.slice(1).map((id) => ({ id, error: 'e', retryMs: null, isPermanent: true }));
+  harness.begin({ nack, max: 0 });
+  assert.deepEqual(harness.begin({ ack: ids, max: 0 }).core.discarded, [2]);
+  assert.deepEqual(harness.begin({ ack: ids, max: 0 }).core.discarded, []);
+});
