@@ -48,13 +48,14 @@ async function verifyWithProgress(path: string): Promise<Verified> {
   }
 }
 
-function formatLog({ logId, start, length, segments, consumers }: Verified): string {
+function formatLog({ logId, start, length, lastTime, segments, consumers }: Verified): string {
   const range =
     (start as number) > (length as number)
       ? `no messages, next seq ${start}`
       : `seq ${start} to ${length}`;
   const counts = `${formatCount(segments, 'segment')}, ${formatCount(consumers?.length ?? 0, 'consumer')}`;
-  return `ok: ${range}, ${counts}, log ${logId}`;
+  const time = lastTime === null ? '' : `, last message at ${lastTime}`;
+  return `ok: ${range}, ${counts}${time}, log ${logId}`;
 }
 
 function formatFailure({ damaged, unreadable }: Verified): string {

@@ -125,12 +125,32 @@ describe('verify', () => {
     const before = describeFiles();
     assert.deepEqual(await verifyDirectory(path), {
       ...{ ok: true, logId: 'L', start: 30, length: 129, segments: logFiles(path).length - 1 },
-      ...{ consumers: ['mailer'], damaged: [], unreadable: [], notes: [] },
+      ...{ lastTime: null, consumers: ['mailer'], damaged: [], unreadable: [], notes: [] },
     });
     assert.deepEqual(describeFiles(), before);
     flipBit(join(path, 'consumers.patch.json'), 100);
     assert.deepEqual(listFiles(verify(path).damaged), ['consumers.patch.json']);
   });
+
+  const timeCases: [string, (replica: Replica) => unknown, string | null][] = [
+    ['of the last segment', () => {}, '1970-01-01T00:01:40.000Z'],
+    ['as null if it has been truncated', (replica) => replica.truncate(99), null],
+    ['as null if it has been trimmed', (replica) => replica.trim(101), null],
+    ['as null if it has none', (replica) => replica.append(tagged(['all']), FIRST, []), null],
+  ];
+  for (const [name, change, expected] of timeCases) {
+    it(`reports the time of the last message ${name}`, async (t) => {
+      const path = newDirectory(t);
+      await using(path, { ...SMALL, fsync: 'always', disk: quickDisk() }, async ({ replica }) => {
+        replica.begin('L');
+        for (const seq of seqsOf(1, 100))
+          assert.ok(replica.append({ ...tagged(['all']), times: [[0, 1000 * seq]] }, FIRST, []));
+        change(replica);
+        while (replica.durableLength < replica.log.length) await setImmediate();
+      });
+      assert.equal(verify(path).lastTime, expected);
+    });
+  }
 
   it('names a flipped, shortened or deleted file, unless a node opens the same log', async (t) => {
     const intact = loadIntoMemory(await buildLog(t));

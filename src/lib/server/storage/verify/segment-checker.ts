@@ -20,6 +20,8 @@ export interface LogEnd extends FileEnd {
   readonly logId: string;
   readonly start: number;
   readonly length: number;
+  /** In ms since 1970; null if it is not known. */
+  readonly lastTime: number | null;
   /** The segment that `end` and `droppedBytes` refer to. */
   readonly segment: SegmentName;
 }
@@ -143,8 +145,9 @@ export class SegmentChecker {
       }
       throw error;
     }
-    const { start, nextSeq } = checked;
-    const log = { ...fileEnd, logId: checked.logId as string, start, length: nextSeq - 1, segment };
+    const { start, nextSeq, lastTime } = checked;
+    const logId = checked.logId as string;
+    const log = { ...fileEnd, logId, start, length: nextSeq - 1, lastTime, segment };
     if (next !== undefined && isTorn(log, next) && !this.#mayBeTorn(segment, next)) {
       const problem = `damaged: the intact records end at byte ${log.end}, before seq ${nextSeq}, and the next file starts at seq ${next.firstSeq}`;
       throw corruptionError(path, problem);

@@ -47,6 +47,8 @@ export interface Verified {
   /** The first seq, and the last. The log is empty if `length` is below `start`. */
   readonly start: number | null;
   readonly length: number | null;
+  /** The time of the last message, in ISO 8601; null if it is not known. */
+  readonly lastTime: string | null;
   /** The number of segments that the log consists of. */
   readonly segments: number;
   /** The names of the consumers; null if their table is damaged or unreadable. */
@@ -149,8 +151,9 @@ function checkFiles(path: string, options: VerifyOptions) {
   const { isClean: ok, damaged, unreadable, notes } = findings;
   if (ok && log === null) return null;
   const { logId = null, start = null, length = null } = log ?? {};
-  const segments = needed.length;
-  const verified = { ok, logId, start, length, segments, consumers, damaged, unreadable, notes };
+  const lastTime = log?.lastTime ? new Date(log.lastTime).toISOString() : null;
+  const contents = { logId, start, length, lastTime, segments: needed.length, consumers };
+  const verified = { ok, ...contents, damaged, unreadable, notes };
   return { verified, needed };
 }
 
