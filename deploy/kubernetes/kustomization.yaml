@@ -29,11 +29,31 @@ images: [{ name: replicated-log, newTag: latest }]
 labels:
   - pairs: { app.kubernetes.io/part-of: replicated-log }
 
-# Create tokens.env once (docs/operate/deployment.md). The Secret's name includes a hash of its content, so changing a token
-# restarts all nodes.
+# Create tokens.env once (docs/operate/deployment.md). The Secret's name includes a hash of its content, so changing either
+# file restarts all nodes. Both files go into one Secret, so that `kubectl apply` fails if they repeat a name.
 secretGenerator:
   - name: tokens
-    envs: [tokens.env]
+    envs: [settings.env, tokens.env]
+    # The manifests set these, and would override the files. So a file must not have them either.
+    literals:
+      - DATA_DIR=
+      - JOIN=
+      - NODE_EXTRA_CA_CERTS=
+      - NODE_ID=
+      - PORT=
+      - REPAIR_URL=
+      - REPLICATED_LOG_NODES=
+      - SCHEME=
+      - SECONDARIES=
+      - SECONDARY_COUNT=
+      - TLS_CERT_FILE=
+      - TLS_KEY_FILE=
+
+# This name never changes, so the nodes reload tokens.json without a restart.
+configMapGenerator:
+  - name: named-tokens
+    files: [tokens.json]
+    options: { disableNameSuffixHash: true }
 
 replacements:
   - source: { kind: StatefulSet, name: secondary, fieldPath: spec.replicas }

@@ -41,14 +41,18 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: { app.kubernetes.io/name: replicated-log }
+      volumes: [{ name: named-tokens, configMap: { name: named-tokens } }]
       containers:
         - name: node
           image: replicated-log
           # Even for the `latest` tag, so that a locally built image needs no registry.
           imagePullPolicy: IfNotPresent
           args: [master]
+          # So that `kubectl describe pod` shows why a node has exited.
+          terminationMessagePolicy: FallbackToLogsOnError
           ports: [{ name: http, containerPort: 8080 }]
           envFrom: [{ secretRef: { name: tokens } }]
+          # Settings belong in settings.env. Each name here is also in `literals` of kustomization.yaml.
           env:
             # Must be the first variable: the `tls` component patches it to https by index.
             - { name: SCHEME, value: http }
@@ -60,17 +64,13 @@ spec:
               value: secondary-{1..$(SECONDARY_COUNT)}=$(SCHEME)://secondary-{1..$(SECONDARY_COUNT)}.secondaries:8081
             # For `kubectl exec master-0 -- replicated-log health`.
             - { name: REPLICATED_LOG_NODES, value: "$(SCHEME)://master:8080" }
-            # Forget unreachable read replicas soon: a Deployment's pod never returns under the same name.
-            - { name: READER_GONE_MS, value: "60000" }
-            # The log plus the overhead listed in SECURITY.md fits the memory limit below. With the `disk` component, only
-            # the volumes and the memory of read replicas limit it.
-            - { name: MAX_LOG_BYTES, value: "536870912" }
           # Building the missing indexes of a large log takes minutes, and the node does not respond until then.
           startupProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 2, failureThreshold: 900 }
           # A master that cannot accept appends is not ready, but still live: a restart would not help.
           livenessProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 5, timeoutSeconds: 3 }
           readinessProbe: { httpGet: { path: /readyz, port: http }, periodSeconds: 2, timeoutSeconds: 2 }
-          volumeMounts: []
+          # Mount the whole directory: a `subPath` would keep the old file, and with it revoked tokens.
+          volumeMounts: [{ name: named-tokens, mountPath: /tokens, readOnly: true }]
           resources:
             # Twice MAX_LOG_BYTES, plus 256 MiB. A pod that exceeds its request is evicted first, and loses its log.
             requests: { cpu: 250m, memory: 1280Mi }

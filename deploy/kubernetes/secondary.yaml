@@ -55,14 +55,18 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: { app.kubernetes.io/name: replicated-log }
+      volumes: [{ name: named-tokens, configMap: { name: named-tokens } }]
       containers:
         - name: node
           image: replicated-log
           # Even for the `latest` tag, so that a locally built image needs no registry.
           imagePullPolicy: IfNotPresent
           args: [secondary]
+          # So that `kubectl describe pod` shows why a node has exited.
+          terminationMessagePolicy: FallbackToLogsOnError
           ports: [{ name: http, containerPort: 8081 }]
           envFrom: [{ secretRef: { name: tokens } }]
+          # Settings belong in settings.env. Each name here is also in `literals` of kustomization.yaml.
           env:
             # Must be the first variable: the `tls` component patches it to https by index.
             - { name: SCHEME, value: http }
@@ -77,9 +81,10 @@ spec:
           startupProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 2, failureThreshold: 900 }
           livenessProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 5, timeoutSeconds: 3 }
           readinessProbe: { httpGet: { path: /readyz, port: http }, periodSeconds: 2, timeoutSeconds: 2 }
-          volumeMounts: []
+          # Mount the whole directory: a `subPath` would keep the old file, and with it revoked tokens.
+          volumeMounts: [{ name: named-tokens, mountPath: /tokens, readOnly: true }]
           resources:
-            # Twice the master's MAX_LOG_BYTES, plus 256 MiB. A pod that exceeds its request is evicted first, and loses its log.
+            # Twice MAX_LOG_BYTES, plus 256 MiB. A pod that exceeds its request is evicted first, and loses its log.
             requests: { cpu: 250m, memory: 1280Mi }
             limits: { memory: 2Gi }
           securityContext:

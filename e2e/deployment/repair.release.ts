@@ -8,12 +8,7 @@ import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { describe, it, type TestContext } from 'node:test';
 import { parse } from 'yaml';
-import {
-  deploy,
-  environmentOf,
-  FIXED_MASTER,
-  withoutKustomize,
-} from '../../harness/deploy/kustomization.ts';
+import { deploy, FIXED_MASTER, withoutKustomize } from '../../harness/deploy/kustomization.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
 import {
   damageEntry,
@@ -106,7 +101,7 @@ async function assertRepairs(t: TestContext, master: Settings, secondary: Settin
 
 describe('a secondary with a disk and TLS', () => {
   it('repairs a damaged segment on Kubernetes', { skip: withoutKustomize }, (t) => {
-    const { named } = deploy('deploy/kubernetes', (text) =>
+    const { named, environmentOf } = deploy('deploy/kubernetes', (text) =>
       FIXED_MASTER['with disks and TLS'](text).replace('count: 2', 'count: 1'),
     );
     return assertRepairs(

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { describe, it, type TestContext } from 'node:test';
-import { parseAllDocuments } from 'yaml';
+import { parse, parseAllDocuments } from 'yaml';
 import { waitUntilReady } from '../../harness/backup/busy-application.ts';
 import {
   containersOf,
@@ -45,6 +45,7 @@ function followRestoreSteps() {
   );
   const stub = `kubectl() { case "$*" in
     'apply -f -') echo ---; cat;;
+    'get cronjob backup '*) echo /backup/1;;
     'create configmap restore '*) echo "# $4";;
   esac; }`;
   const script = [stub, ...(section.match(/^ {8}.*/gm) ?? [])].join('\n');
@@ -74,7 +75,8 @@ describe('backups on Kubernetes', { skip: withoutKustomize }, () => {
   const withTls = deployWithBackups('deploy/kubernetes', FIXED_MASTER['with disks and TLS']);
   const deployments = [elected, fixed, withTls];
   const restore = followRestoreSteps();
-  const resources = [...deployments.map(({ cronJob }) => cronJob), ...restore.resources];
+  const claim = parse(textOf('deploy/kubernetes/backup-claim.yaml'));
+  const resources = [...deployments.map(({ cronJob }) => cronJob), claim, ...restore.resources];
 
   it('have manifests that are valid against the Kubernetes schemas', () => checkValues(resources));
 
@@ -110,6 +112,15 @@ describe('backups on Kubernetes', { skip: withoutKustomize }, () => {
         podSelector && selects(podSelector, labelsOf(job));
       for (const { spec } of all('NetworkPolicy')) assert(spec.ingress[0].from.some(admits));
     }
+  });
+
+  it("are restored into claims with the labels of the StatefulSet's own", () => {
+    const { matchLabels } = elected.named('StatefulSet', 'node').spec.selector;
+    const claims = restore.resources.filter(({ kind }) => kind === 'PersistentVolumeClaim');
+    assert.deepEqual(
+      claims.map(({ metadata }) => metadata.labels),
+      [matchLabels, matchLabels, matchLabels],
+    );
   });
 
   it('are restored into three zones', () => {

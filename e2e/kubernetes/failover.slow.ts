@@ -4,16 +4,11 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import {
-  containersOf,
-  deploy,
-  environmentOf,
-  withoutKustomize,
-} from '../../harness/deploy/kustomization.ts';
+import { containersOf, deploy, withoutKustomize } from '../../harness/deploy/kustomization.ts';
 import { readMemberConfig } from '../../src/lib/server/runtime/config/member-config.ts';
 
 describe('deploy/kubernetes/failover', { skip: withoutKustomize }, () => {
-  const { all, named, finds } = deploy('deploy/kubernetes/failover');
+  const { all, named, finds, environmentOf } = deploy('deploy/kubernetes/failover');
   const set = named('StatefulSet', 'node');
   const reader = named('Deployment', 'reader');
   const [node] = containersOf(set);
@@ -29,7 +24,7 @@ describe('deploy/kubernetes/failover', { skip: withoutKustomize }, () => {
       assert.deepEqual([nodeId, port, dataDir], [pod, 8080, '/data']);
       assert.deepEqual(election.members, expected);
     }
-    assert.deepEqual(node.volumeMounts, [
+    assert.deepEqual(node.volumeMounts.slice(1), [
       { name: volumeClaimTemplates[0].metadata.name, mountPath: '/data' },
     ]);
   });

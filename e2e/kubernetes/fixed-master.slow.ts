@@ -7,7 +7,6 @@ import { describe, it } from 'node:test';
 import {
   containersOf,
   deploy,
-  environmentOf,
   FIXED_MASTER,
   type Resource,
   withoutKustomize,
@@ -21,7 +20,7 @@ import { readMemberConfig } from '../../src/lib/server/runtime/config/member-con
 
 for (const [name, edit] of Object.entries(FIXED_MASTER)) {
   describe(`deploy/kubernetes, ${name}`, { skip: withoutKustomize }, () => {
-    const { all, named, workloads, finds } = deploy('deploy/kubernetes', edit);
+    const { all, named, workloads, finds, environmentOf } = deploy('deploy/kubernetes', edit);
     const sets = all('StatefulSet');
     const workload = (name: string) => workloads.find(({ metadata }) => metadata.name === name);
     const isTls = name.includes('TLS');
@@ -121,9 +120,10 @@ for (const [name, edit] of Object.entries(FIXED_MASTER)) {
         const [{ env, volumeMounts }] = containersOf(set);
         const dataDir = env.find(({ name }: Resource) => name === 'DATA_DIR')?.value;
         const volumeClaims: Resource[] = set.spec.volumeClaimTemplates ?? [];
-        const { volumes = [] } = set.spec.template.spec;
+        // The first volume has the named tokens.
+        const volumes = set.spec.template.spec.volumes.slice(1);
         assert.deepEqual(volumes, isTls ? [{ name: 'tls', secret: { secretName: 'tls' } }] : []);
-        assert.deepEqual(volumeMounts, [
+        assert.deepEqual(volumeMounts.slice(1), [
           ...volumeClaims.map(({ metadata }) => ({ name: metadata.name, mountPath: dataDir })),
           ...volumes.map(({ name }: Resource) => ({ name, mountPath: '/tls', readOnly: true })),
         ]);

@@ -7,7 +7,6 @@ import { describe, it } from 'node:test';
 import {
   containersOf,
   deploy,
-  environmentOf,
   FIXED_MASTER,
   type Resource,
   withoutKustomize,
@@ -41,7 +40,7 @@ const DEPLOYMENTS = [
 
 for (const { variant, render } of DEPLOYMENTS) {
   describe(`deploy/kubernetes, ${variant}`, { skip: withoutKustomize }, () => {
-    const { resources, all, named, workloads, finds } = render();
+    const { resources, all, named, workloads, finds, environmentOf } = render();
 
     it('is valid against the Kubernetes schemas', () => checkValues(resources));
 
@@ -128,6 +127,7 @@ for (const { variant, render } of DEPLOYMENTS) {
           ',',
         )) {
           const { hostname, port } = new URL(url);
+          if (hostname === 'localhost') continue;
           const service = named('Service', hostname.replace(/.*\./, ''));
           assert.equal(
             service?.spec.ports[0].port,

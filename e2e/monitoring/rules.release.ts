@@ -58,10 +58,10 @@ describe('the alerts', () => {
     const readNumber = (file: string, pattern: RegExp) =>
       Number(pattern.exec(textOf(`deploy/kubernetes/${file}`))?.[1]);
     for (const [node, volume] of [
-      ['master.yaml', 'disk/kustomization.yaml'],
-      ['failover/node.yaml', 'failover/node.yaml'],
+      ['settings.env', 'disk/kustomization.yaml'],
+      ['failover/settings.env', 'failover/node.yaml'],
     ] as const) {
-      const logBytes = readNumber(node, /MAX_LOG_BYTES, value: "(\d+)"/);
+      const logBytes = readNumber(node, /^MAX_LOG_BYTES=(\d+)/m);
       const volumeBytes = readNumber(volume, /storage: (\d+)Gi/) * 2 ** 30;
       // The factor allows for record headers, indexes and partly trimmed segments.
       assert(2 * logBytes < 0.8 * volumeBytes, node);

@@ -39,7 +39,7 @@ export const FIXED_MASTER = {
   'with disks and TLS': (text: string) => text.replace('# components:', 'components:'),
 };
 
-const TOKENS = 'CLUSTER_TOKEN=0123456789abcdef\nAPI_TOKEN=a=b\n';
+export const TOKENS = 'CLUSTER_TOKEN=0123456789abcdef\nAPI_TOKEN=the=token-of-clients\n';
 
 /** Builds a copy of the folder, with a tokens.env and an edited kustomization.yaml. */
 export function deploy(source: string, edit = (text: string) => text, tokens = TOKENS) {
@@ -62,7 +62,14 @@ export function deploy(source: string, edit = (text: string) => text, tokens = T
       .filter((item) => selects(selector, labelsOf(item)))
       .map(({ metadata }) => metadata.name)
       .sort();
-  return { resources, all, named, workloads, finds };
+  /** The container's environment in the pod with this name: its Secret, and then its `env`. */
+  const environmentOf = (workload: Resource, pod: string) => {
+    const [{ envFrom, env }] = containersOf(workload);
+    const secret = Object.entries<string>(named('Secret', envFrom[0].secretRef.name).data);
+    const decoded = secret.map(([name, value]) => [name, atob(value)]);
+    return expandEnvironment(Object.fromEntries(decoded.filter(([, value]) => value)), env, pod);
+  };
+  return { resources, all, named, workloads, finds, environmentOf };
 }
 
 export const labelsOf = (workload: Resource): Record<string, string> =>
@@ -78,13 +85,9 @@ export function selects(selector: Resource, labels: Record<string, string>): boo
   );
 }
 
-/** The container's environment in the pod with this name, with `$(NAME)` references expanded. */
-export function environmentOf(workload: Resource, pod: string): Record<string, string> {
-  const values: Record<string, string> = {
-    CLUSTER_TOKEN: '0123456789abcdef',
-    API_TOKEN: 'the-token-of-clients',
-  };
-  for (const { name, value, valueFrom } of containersOf(workload)[0].env) {
+/** Adds a container's `env` to `values`, with `$(NAME)` references expanded. */
+function expandEnvironment(values: Record<string, string>, env: Resource[], pod: string) {
+  for (const { name, value, valueFrom } of env) {
     assert(value !== undefined || valueFrom.fieldRef.fieldPath === 'metadata.name');
     values[name] = (value ?? pod).replace(
       /\$\((\w+)\)/g,

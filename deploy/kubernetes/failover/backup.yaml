@@ -1,5 +1,5 @@
-# Backs up the log every hour, for either kind of master. To enable it, create a claim named `backup`, and add this file to
-# `resources` in kustomization.yaml (docs/operate/backups.md). The claim is not here, so that `kubectl delete -k` keeps it.
+# Backs up the log every hour, for either kind of master. To enable it, apply backup-claim.yaml, and add this file to
+# `resources` in kustomization.yaml (docs/operate/backups.md).
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -33,6 +33,7 @@ spec:
             - name: backup
               image: replicated-log
               imagePullPolicy: IfNotPresent
+              terminationMessagePolicy: FallbackToLogsOnError
               # After a restore, change the directory to /backup/2, and so on.
               args: [backup, /backup/1]
               # A cluster for streams needs this line instead (docs/operate/streams.md#backups):

@@ -12,11 +12,27 @@ images: [{ name: replicated-log, newTag: latest }]
 labels:
   - pairs: { app.kubernetes.io/part-of: replicated-log }
 
-# Create tokens.env once (docs/operate/deployment.md). The Secret's name includes a hash of its content, so changing a token
-# restarts all nodes.
+# Create tokens.env once (docs/operate/deployment.md). The Secret's name includes a hash of its content, so changing either
+# file restarts all nodes. Both files go into one Secret, so that `kubectl apply` fails if they repeat a name.
 secretGenerator:
   - name: tokens
-    envs: [tokens.env]
+    envs: [settings.env, tokens.env]
+    # The manifests set these, and would override the files. So a file must not have them either.
+    literals:
+      - ADVERTISE_URL=
+      - DATA_DIR=
+      - JOIN=
+      - MEMBERS=
+      - NODE_ID=
+      - PORT=
+      - REPLICATED_LOG_NODES=
+      - REPLICATED_LOG_OPTIONAL_NODES=
+
+# This name never changes, so the nodes reload tokens.json without a restart.
+configMapGenerator:
+  - name: named-tokens
+    files: [tokens.json]
+    options: { disableNameSuffixHash: true }
 
 replacements:
   # These copy each token onto itself, so that `kubectl apply` fails without it, before it stops a node. To let anyone who

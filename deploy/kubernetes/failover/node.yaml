@@ -75,14 +75,18 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: { app.kubernetes.io/name: replicated-log, app.kubernetes.io/component: node }
+      volumes: [{ name: named-tokens, configMap: { name: named-tokens } }]
       containers:
         - name: node
           image: replicated-log
           # Even for the `latest` tag, so that a locally built image needs no registry.
           imagePullPolicy: IfNotPresent
           args: [master]
+          # So that `kubectl describe pod` shows why a node has exited.
+          terminationMessagePolicy: FallbackToLogsOnError
           ports: [{ name: http, containerPort: 8080 }]
           envFrom: [{ secretRef: { name: tokens } }]
+          # Settings belong in settings.env. Each name here is also in `literals` of kustomization.yaml.
           env:
             - { name: PORT, value: "8080" }
             - name: NODE_ID
@@ -91,14 +95,10 @@ spec:
             - { name: MEMBERS, value: "node-{0..2}=http://node-{0..2}.nodes:8080" }
             - { name: JOIN, value: "http://members:8080" }
             - { name: ADVERTISE_URL, value: "http://$(NODE_ID).nodes:8080" }
-            # Forget unreachable read replicas soon: a Deployment's pod never returns under the same name.
-            - { name: READER_GONE_MS, value: "60000" }
             # For `kubectl exec node-0 -- replicated-log members`.
             - name: REPLICATED_LOG_NODES
               value: http://node-0.nodes:8080,http://node-1.nodes:8080,http://node-2.nodes:8080
             - { name: DATA_DIR, value: /data }
-            # Limited by the volume, and by the memory of read replicas, which have no volume. Members need no memory for it.
-            - { name: MAX_LOG_BYTES, value: "536870912" }
             # Pods that exist only after scaling up. Commands need them because either can become the master.
             - { name: REPLICATED_LOG_OPTIONAL_NODES, value: "http://node-3.nodes:8080,http://node-4.nodes:8080" }
           # Keep serving until the endpoint removal has propagated; new connections arrive until then.
@@ -108,7 +108,10 @@ spec:
           livenessProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 5, timeoutSeconds: 3 }
           # Independent of the member's role, because a rolling update waits for every pod to be ready.
           readinessProbe: { httpGet: { path: /readyz, port: http }, periodSeconds: 2, timeoutSeconds: 2 }
-          volumeMounts: [{ name: data, mountPath: /data }]
+          # Mount the whole directory: a `subPath` would keep the old file, and with it revoked tokens.
+          volumeMounts:
+            - { name: named-tokens, mountPath: /tokens, readOnly: true }
+            - { name: data, mountPath: /data }
           resources:
             requests: { cpu: 250m, memory: 256Mi }
             # The overhead listed in SECURITY.md, plus the cache and the keys (docs/internals/storage.md).

@@ -22,6 +22,7 @@ spec:
         - name: verify
           image: replicated-log
           imagePullPolicy: IfNotPresent
+          terminationMessagePolicy: FallbackToLogsOnError
           args: [verify, "BACKUP_DIR"]
           volumeMounts: [{ name: backup, mountPath: /backup }]
           securityContext:

@@ -1,9 +1,11 @@
-# Creates one node's volume, and restores a backup into it. The steps in docs/operate/backups.md replace POD, ZONE and
-# BACKUP_DIR.
+# Creates one node's volume, and restores a backup into it. The steps in docs/operate/backups.md replace POD,
+# COMPONENT, ZONE and BACKUP_DIR.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
   name: data-POD
+  # As on the claims that a StatefulSet creates.
+  labels: { app.kubernetes.io/name: replicated-log, app.kubernetes.io/component: COMPONENT }
 spec:
   accessModes: [ReadWriteOnce]
   resources: { requests: { storage: 2Gi } }
@@ -33,6 +35,7 @@ spec:
         - name: restore
           image: replicated-log
           imagePullPolicy: IfNotPresent
+          terminationMessagePolicy: FallbackToLogsOnError
           args: [restore, "BACKUP_DIR", /data, --log-id, $(LOG_ID)]
           # Stored in the cluster, so that a repeated step uses the same log id.
           envFrom: [{ configMapRef: { name: restore } }]

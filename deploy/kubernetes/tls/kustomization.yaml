@@ -9,8 +9,8 @@ patches:
         path: /spec/template/spec/containers/0/env/0/value
         value: https
       - op: add
-        path: /spec/template/spec/volumes
-        value: [{ name: tls, secret: { secretName: tls } }]
+        path: /spec/template/spec/volumes/-
+        value: { name: tls, secret: { secretName: tls } }
       - op: add
         path: /spec/template/spec/containers/0/volumeMounts/-
         value: { name: tls, mountPath: /tls, readOnly: true }
@@ -40,7 +40,7 @@ patches:
     patch: |-
       - op: add
         path: /spec/template/spec/containers/0/env/-
-        value: { name: MASTER_URL, value: "https://master:8080" }
+        value: { name: REPAIR_URL, value: "https://master:8080" }
   - target: { kind: CronJob, name: backup }
     patch: |-
       - op: replace

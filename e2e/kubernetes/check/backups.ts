@@ -7,24 +7,18 @@ import type { ScenarioContext } from './scenario.ts';
 
 const ZONE_LABEL = 'topology.kubernetes.io/zone';
 const HOST_LABEL = 'kubernetes.io/hostname';
-/** kind and k3s have no `ReadWriteMany` volumes, so all pods that use this claim run on one machine. */
-const CLAIM = {
-  apiVersion: 'v1',
-  kind: 'PersistentVolumeClaim',
-  metadata: { name: 'backup' },
-  spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
-};
+const RANGE = /has seq 1 to \d+/;
 
+const findBackupStep = (text: string) => findCommands('backups', 'Back up on Kubernetes', text);
 const findRestoreStep = (text: string) => findCommands('backups', 'Restore on Kubernetes', text);
 
 export async function checkBackups(
   { namespace, image, step }: ScenarioContext,
   members: Members,
 ): Promise<void> {
-  const backUp = async (job: string) => {
-    const commands = findCommands('backups', 'Back up on Kubernetes', 'first-backup');
-    const output = await namespace.run(commands.replaceAll('first-backup', job));
-    assert.match(output, /has seq 1 to \d+/);
+  const backUp = async () => {
+    const output = await namespace.run(findBackupStep('manual-backup'));
+    assert.match(output, RANGE);
     return output;
   };
 
@@ -40,41 +34,50 @@ export async function checkBackups(
   });
 
   await step('back up under load, and continue that backup after the last append', async () => {
-    await namespace.apply(CLAIM);
-    await backUp('first-backup');
+    // kind and k3s have no `ReadWriteMany` volumes, so all pods that use this claim run on one machine.
+    namespace.edit('backup-claim.yaml', '[ReadWriteMany]', '[ReadWriteOnce]');
+    await namespace.run(findBackupStep('backup-claim.yaml'));
+    const first = await backUp();
     await members.stopWriter();
-    await backUp('last-backup');
+    assert.notEqual((await backUp()).match(RANGE)?.[0], first.match(RANGE)?.[0]);
   });
 
   await step('delete all volumes, and restore the backup', async () => {
     for (const file of ['restore/verify.yaml', 'restore/volume.yaml'])
       namespace.edit(file, 'image: replicated-log', `image: ${image}`);
     const verify = findRestoreStep('verify-backup');
-    assert.match(await namespace.run(verify), /^ok: seq 1 to/m);
+    assert.match(await namespace.run(verify), /^ok: seq 1 to .* last message at 2/m);
+    const readLabels = async () => (await namespace.get('pvc/data-node-1')).metadata.labels;
+    const labels = await readLabels();
     await namespace.run(findRestoreStep('kubectl scale'));
     const setBackup = verify.match(/backup=.*/)?.[0];
     const restore = findRestoreStep('zone-a').replace(/zone-[abc]/g, await selectZone(namespace));
     const logIds = (await namespace.run(`${setBackup}\n${restore}`)).match(/restored-\d+/g);
     assert.deepEqual([logIds?.length, new Set(logIds).size], [3, 1]);
+    assert.deepEqual(await readLabels(), labels);
     namespace.edit('failover/backup.yaml', '/backup/1]', '/backup/2]');
     await namespace.run(findRestoreStep('kubectl apply -k'));
     await members.waitUntilRolledOut();
     assert.equal((await namespace.get('cronjob/backup')).spec.suspend, false);
     await members.startWriter();
-    await backUp('next-backup');
     return members.assertNothingLost();
+  });
+
+  await step('a second restore would select the backup of the restored log', async () => {
+    await backUp();
+    assert.match(await namespace.run(findRestoreStep('verify-backup')), /^ok: .* log restored-/m);
   });
 
   await step("back up into a new directory with the CronJob's line for streams", async () => {
     namespace.edit('failover/backup.yaml', /args: \[backup, .*\n.*\n *# /, '');
     await namespace.run('kubectl apply -k deploy/kubernetes/failover');
-    assert.match(await backUp('streams-backup'), /^\/backup\/streams\/2\S+-restored-\d+ has /m);
+    assert.match(await backUp(), /^\/backup\/streams\/2\S+-restored-\d+ has /m);
   });
 }
 
 /** The zone of the backup's volume. Without zones it selects the machine, as the manual does for local volumes. */
 async function selectZone(namespace: Namespace): Promise<string> {
-  const [pod] = (await namespace.get('pods -l job-name=first-backup')).items;
+  const [pod] = (await namespace.get('pods -l job-name=manual-backup')).items;
   const { labels } = (await namespace.get(`node/${pod.spec.nodeName}`)).metadata;
   if (ZONE_LABEL in labels) return labels[ZONE_LABEL];
   namespace.edit('restore/volume.yaml', ZONE_LABEL, HOST_LABEL);

@@ -1,8 +1,9 @@
-/** Rolling restarts with late DNS, an eviction, a lost volume, a new token, and a backup with its restore, all under load. */
+/** Rolling restarts with late DNS, an eviction, a lost volume, new tokens, and a backup with its restore, all under load. */
 import assert from 'node:assert/strict';
 import { findCommand } from '../../../harness/deploy/kubernetes-manual.ts';
 import { checkBackups } from './backups.ts';
 import { Members, PODS } from './members.ts';
+import { checkNamedTokens, enableNamedTokens } from './named-tokens.ts';
 import type { Namespace } from './namespace.ts';
 import type { Scenario } from './scenario.ts';
 
@@ -11,6 +12,7 @@ export const checkFailover: Scenario = async (context) => {
   const members = new Members(namespace, image);
 
   await step('deploy three members, and run health in one', async () => {
+    enableNamedTokens(namespace, 'failover');
     await members.deploy(image);
     const [{ nodes }] = await members.command('node-0', 'health');
     assert.deepEqual(
@@ -65,6 +67,7 @@ export const checkFailover: Scenario = async (context) => {
     return members.assertNothingLost();
   });
 
+  await checkNamedTokens(context, 'failover', 'log');
   await checkBackups(context, members);
 };
 

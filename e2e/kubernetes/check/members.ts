@@ -1,7 +1,11 @@
 /** The three members of `deploy/kubernetes/failover`, with late DNS and a client that keeps appending. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { findCommand, formatImageEntry } from '../../../harness/deploy/kubernetes-manual.ts';
+import {
+  findCommand,
+  findCommands,
+  formatImageEntry,
+} from '../../../harness/deploy/kubernetes-manual.ts';
 import { textOf } from '../../../harness/manual/pages.ts';
 import type { Namespace } from './namespace.ts';
 
@@ -44,9 +48,8 @@ export class Members {
     const patch = { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'node' }, spec };
     const patches = JSON.stringify([{ patch: JSON.stringify(patch) }]);
     namespace.edit(KUSTOMIZATION, /^labels:/m, `patches: ${patches}\n\nlabels:`);
-    const createTokens = findCommand('deployment', 'Kubernetes', 'tokens.env');
-    await namespace.run(createTokens.replace('tokens.env', 'failover/tokens.env'));
-    await this.#apply();
+    const output = await namespace.run(findCommands('deployment', 'Kubernetes', 'node-0'));
+    assert.match(output, /^ok: appends are possible/m);
     await this.waitUntilRolledOut();
     await this.startWriter();
   }
@@ -55,10 +58,6 @@ export class Members {
   async applyWithNewToken(): Promise<void> {
     const line = `CLUSTER_TOKEN=${randomBytes(24).toString('hex')}`;
     this.#namespace.edit(TOKENS, /^CLUSTER_TOKEN=.*/m, line);
-    await this.#apply();
-  }
-
-  async #apply(): Promise<void> {
     await this.#namespace.run(
       findCommand('deployment', 'Deployment', 'deploy/kubernetes/failover'),
     );

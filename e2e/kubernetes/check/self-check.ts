@@ -5,9 +5,11 @@ import {
   findCommands,
   formatImageEntry,
 } from '../../../harness/deploy/kubernetes-manual.ts';
+import { checkNamedTokens, enableNamedTokens } from './named-tokens.ts';
 import type { Scenario } from './scenario.ts';
 
-export const checkFixedMaster: Scenario = async ({ namespace, image, step }) => {
+export const checkFixedMaster: Scenario = async (context) => {
+  const { namespace, image, step } = context;
   const append = (message: string, w: number) =>
     namespace.run(`kubectl exec master-0 -- replicated-log append --w ${w} ${message}`);
   const waitForMessages = (pod: string, port: number, expected: string) =>
@@ -18,13 +20,14 @@ export const checkFixedMaster: Scenario = async ({ namespace, image, step }) => 
       return output.trim().replaceAll('\n', ' ') === expected;
     });
 
-  await step('deploy a fixed master, and run health in a client pod', async () => {
+  await step('deploy a fixed master, and run health', async () => {
     namespace.edit('kustomization.yaml', 'newTag: latest', formatImageEntry(image));
-    const commands = findCommands('deployment', 'Kubernetes', 'kubectl apply');
-    const output = await namespace.run(
-      commands.replace('--image=replicated-log', `--image=${image}`),
-    );
+    namespace.edit('settings.env', /^MAX_LOG_BYTES=.*/m, 'MAX_LOG_BYTES=400000000');
+    enableNamedTokens(namespace, '.');
+    const output = await namespace.run(findCommands('deployment', 'Kubernetes', 'master-0'));
     assert.match(output, /^ok: appends are possible/m);
+    const health = await namespace.run('kubectl exec master-0 -- replicated-log health --json');
+    assert.match(health, /"maxLogBytes":400000000\b/);
   });
 
   await step('the self-check', async () => {
@@ -51,5 +54,16 @@ export const checkFixedMaster: Scenario = async ({ namespace, image, step }) => 
       findCommand('runbooks', 'Replace a node', 'kubectl delete pod secondary-2'),
     );
     await waitForMessages('secondary-2', 8081, 'Msg1 Msg2 Msg3 Msg4');
+  });
+
+  await checkNamedTokens(context, '.', 'master');
+
+  await step('kubectl describe pod shows why a node has exited with 78', async () => {
+    namespace.edit('settings.env', /^MAX_LOG_BYTES=.*/m, 'MAX_LOG_BYTES=much');
+    await namespace.run('kubectl apply -k deploy/kubernetes');
+    await namespace.waitFor('the message', async () => {
+      const { output } = await namespace.try('kubectl describe pod master-0');
+      return /Message:.*MAX_LOG_BYTES must.*Exit Code: +78/s.test(output);
+    });
   });
 };
