@@ -26,5 +26,5 @@ for n in $numbers; do
   sed -n '/^services:/,/^volumes:/{ /^  s2:/,/^$/p; }' docker-compose.yml |
     sed "s/s2/s$n/g; s/S2_/S${n}_/g; s/8082/$((8080 + n))/g"
 done
-printf 'volumes:\n  cluster:\n'
+printf 'volumes:\n  cluster:\n  no-tokens:\n'
 for n in $numbers; do echo "  s$n:"; done

@@ -7,15 +7,33 @@ task_failures_max=3
 # Runs caught-up.mjs as a job on the stack's network, the only place from which the nodes are reachable on every swarm.
 #   wait_until_caught_up SERVICES OPTION...   the options are those of the job
 wait_until_caught_up() {
-  watched=$1
-  shift
+  run_job replicated-job caught-up.mjs "$@" --network "${stack}_nodes" --env "REPLICATED_LOG_NODES=$urls"
+}
+
+# Checks every machine, also those without a node: a node that moves there would accept the tokens of an old copy.
+wait_until_tokens_copied() {
+  [ -n "$tokens_version" ] || return 0
+  say "Waiting for all machines to have version $tokens_version of tokens.json."
+  run_job global-job tokens-copied.mjs '' --env "TOKENS_VERSION=$tokens_version" --env 'MACHINE={{.Node.Hostname}}' \
+    --mount "type=bind,source=$(cd "$TOKENS_DIR" && pwd),target=/tokens,readonly"
+}
+
+wait_until_tokens_loaded() {
+  [ -n "$tokens_version" ] || return 0
+  say "Waiting for all nodes to use version $tokens_version of tokens.json."
+  wait_until_caught_up '' --env "READER_URLS=$(list_reader_urls)" --env "TOKENS_VERSION=$tokens_version"
+}
+
+#   run_job MODE SCRIPT SERVICES OPTION...
+run_job() {
+  mode=$1 script=$2 watched=$3
+  shift 3
   remove_job
   job_output=$(mktemp)
   # The command returns when the job has succeeded, and never if the job cannot start.
-  docker service create --quiet --name "${stack}_ready" --mode replicated-job \
-    --restart-delay 1s --no-healthcheck --network "${stack}_nodes" --no-resolve-image --with-registry-auth \
-    --env "REPLICATED_LOG_NODES=$urls" "$@" "$image" --input-type=module -e "$(cat tools/cluster/caught-up.mjs)" \
-    >"$job_output" 2>&1 &
+  docker service create --quiet --name "${stack}_ready" --mode "$mode" \
+    --restart-delay 1s --no-healthcheck --no-resolve-image --with-registry-auth \
+    "$@" "$image" --input-type=module -e "$(cat "tools/cluster/$script")" >"$job_output" 2>&1 &
   job=$!
   wait_for "ready $watched" has_job_ended
   status=0

@@ -56,12 +56,14 @@ services:
     command: [secondary]
     # The host name includes the task slot, so that the master can address each secondary.
     hostname: more-{{.Task.Slot}}
-    volumes: [more:/data]
+    volumes: [more:/data, "${TOKENS_DIR:-no-tokens}:/tokens:ro"]
     environment:
       CLUSTER_TOKEN: ${CLUSTER_TOKEN}
       API_TOKEN: ${API_TOKEN:-}
       APPEND_TOKEN: ${APPEND_TOKEN:-}
       READ_TOKEN: ${READ_TOKEN:-}
+      TOKENS_DIR: ${TOKENS_DIR:-}
+      TOKENS_FILE: ${TOKENS_FILE:-}
       ALLOW_ANONYMOUS: ${ALLOW_ANONYMOUS:-false}
       LOG_LEVEL: ${LOG_LEVEL:-info}
       LOG_FORMAT: ${LOG_FORMAT:-json}

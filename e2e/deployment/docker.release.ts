@@ -5,9 +5,11 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { promisify } from 'node:util';
+import { findCommands } from '../../harness/deploy/kubernetes-manual.ts';
 import { waitFor } from '../../harness/support/wait.ts';
 import { assertStartedFromCache } from './compile-cache.ts';
 import { appendAndRead, clone, requiresClusterToken, skip } from './docker-clone.ts';
+import { NEW_TOKEN, OLD_TOKEN, replaceTokens, waitForTokens } from './named-tokens.ts';
 
 function runDocker(...args: string[]) {
   return promisify(execFile)('docker', args, { maxBuffer: 16 * 1024 * 1024 });
@@ -30,6 +32,35 @@ describe('the Docker demo', { skip }, () => {
     );
     await shell('make down');
   });
+
+  for (const [start, file] of [
+    ['make up WHERE=docker MORE_SECONDARIES=1', ''],
+    [
+      'docker compose -f docker-compose.failover.yml up -d --wait',
+      '-f docker-compose.failover.yml',
+    ],
+  ] as const) {
+    it(`revokes a named token in every container without a restart, after \`${start}\``, async (t) => {
+      const { shell, cwd } = await clone(t);
+      await shell(findCommands('deployment', 'With `make up` or Compose', 'mkdir'));
+      fs.writeFileSync(join(cwd, '.env'), 'API_TOKEN=of-admins\nTOKENS_DIR=./tokens\nREADERS=1\n');
+      replaceTokens(cwd, OLD_TOKEN);
+      await shell(start);
+      const inspect = () =>
+        shell(
+          `docker inspect -f '{{.State.StartedAt}} {{.NetworkSettings.Ports}}' $(docker compose ${file} ps -q)`,
+        );
+      const containers = await inspect();
+      const ports = [...containers.matchAll(/127\.0\.0\.1 (\d+)/g)];
+      const nodes = ports.map(([, port]) => `http://127.0.0.1:${port}`);
+      assert.equal(nodes.length, file === '' ? 5 : 4);
+      await waitForTokens(nodes, OLD_TOKEN, NEW_TOKEN);
+      replaceTokens(cwd, NEW_TOKEN);
+      await waitForTokens(nodes, NEW_TOKEN, OLD_TOKEN);
+      assert.equal(await inspect(), containers);
+      await shell('make down');
+    });
+  }
 });
 
 describe('the compile cache', { skip }, () => {

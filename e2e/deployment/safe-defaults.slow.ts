@@ -5,19 +5,14 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { parse } from 'yaml';
-import {
-  containersOf,
-  deploy,
-  environmentOf,
-  FIXED_MASTER,
-  withoutKustomize,
-} from '../../harness/deploy/kustomization.ts';
+import { deploy, FIXED_MASTER, withoutKustomize } from '../../harness/deploy/kustomization.ts';
 import { CommandRun } from '../../harness/support/command.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
 import { SETTINGS } from '../../src/lib/server/runtime/config/settings.ts';
 
 interface Service {
   readonly environment: Record<string, string | null>;
+  readonly volumes?: readonly Record<string, unknown>[];
   readonly ports?: readonly { readonly host_ip?: string }[];
 }
 
@@ -114,18 +109,38 @@ describe('every service of a swarm', { skip: withoutCompose }, () => {
   }
 });
 
+describe('TOKENS_DIR', { skip: withoutCompose }, () => {
+  for (const command of [
+    'deploy/more-secondaries.sh 1 >docker-compose.override.yml; docker compose config',
+    'docker compose -f docker-compose.failover.yml -f deploy/more-members.yml config',
+    'deploy/swarm.sh config | docker stack config --compose-file -',
+    'FAILOVER=1 deploy/swarm.sh config | docker stack config --compose-file -',
+  ]) {
+    it(`is mounted read-only in every node of \`${command}\``, (t) => {
+      const services = resolveServices(t, command, { ...TOKENS, TOKENS_DIR: '/srv/tokens' });
+      for (const [name, { environment, volumes }] of services) {
+        if (name === 'streams') continue;
+        const { type, source, read_only } =
+          volumes?.find(({ target }) => target === '/tokens') ?? {};
+        const found = [environment.TOKENS_DIR, type, source, read_only];
+        assert.deepEqual(found, ['/srv/tokens', 'bind', '/srv/tokens', true], name);
+      }
+    });
+  }
+});
+
 describe('Kubernetes', { skip: withoutKustomize }, () => {
   const FOLDERS = ['deploy/kubernetes', 'deploy/kubernetes/failover'];
   for (const folder of FOLDERS) {
     it(`gives every pod of ${folder} both tokens and no demo setting`, () => {
-      const { workloads, named } = deploy(folder, FIXED_MASTER['with disks, and five secondaries']);
+      const { workloads, environmentOf } = deploy(
+        folder,
+        FIXED_MASTER['with disks, and five secondaries'],
+      );
       for (const workload of workloads) {
-        assert.deepEqual(listDemoSettings(environmentOf(workload, 'pod-1')), []);
-        const [{ secretRef }] = containersOf(workload)[0].envFrom;
-        assert.deepEqual(Object.keys(named('Secret', secretRef.name).data), [
-          'API_TOKEN',
-          'CLUSTER_TOKEN',
-        ]);
+        const environment = environmentOf(workload, 'pod-1');
+        assert.deepEqual(listDemoSettings(environment), []);
+        assert(environment.API_TOKEN && environment.CLUSTER_TOKEN);
       }
     });
 
@@ -141,8 +156,10 @@ describe('Kubernetes', { skip: withoutKustomize }, () => {
 
     it(`applies ${folder} with empty tokens and ALLOW_ANONYMOUS`, () => {
       const { all } = deploy(folder, undefined, 'CLUSTER_TOKEN=\nAPI_TOKEN=\nALLOW_ANONYMOUS=true');
-      const data = { CLUSTER_TOKEN: '', API_TOKEN: '', ALLOW_ANONYMOUS: btoa('true') };
-      assert.deepEqual(all('Secret')[0].data, data);
+      const { CLUSTER_TOKEN, API_TOKEN, ALLOW_ANONYMOUS, TOKENS_FILE } = all('Secret')[0].data;
+      assert.deepEqual([CLUSTER_TOKEN, API_TOKEN, ALLOW_ANONYMOUS], ['', '', btoa('true')]);
+      // With it, a node would exit with 78 for the lack of API_TOKEN.
+      assert.equal(TOKENS_FILE, undefined);
     });
   }
 });

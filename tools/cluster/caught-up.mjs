@@ -4,6 +4,7 @@
  *   REPLICATED_LOG_NODES   the URLs at which to look for the master, separated by commas
  *   READER_URLS            read replicas that must be ready too
  *   EXCEPT                 a secondary that need not have the log, because it is restarted next
+ *   TOKENS_VERSION         the version of TOKENS_FILE that all nodes must use
  *   WAIT_SECONDS           exit with 1 after this time; by default the caller limits the wait
  */
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -12,6 +13,7 @@ const REQUEST_TIMEOUT_MS = 2000;
 const POLL_MS = 250;
 
 const { REPLICATED_LOG_NODES, READER_URLS = '', EXCEPT, WAIT_SECONDS = 'Infinity' } = process.env;
+const { TOKENS_VERSION } = process.env;
 
 /** The JSON body of a response, whatever its status code. */
 function get(url) {
@@ -34,6 +36,12 @@ async function explainSecondary({ id, url, status, complete, lag, lastError }) {
   return explainNotReady(id, url);
 }
 
+/** Why a node does not use the expected tokens, by its `/health`; null if it does. */
+function explainTokens({ nodeId = 'a node', tokensFile }) {
+  if (tokensFile?.refused) return `${nodeId} has rejected tokens.json; its log gives the reason`;
+  return tokensFile?.version === TOKENS_VERSION ? null : `${nodeId} has not loaded tokens.json`;
+}
+
 /** The first reason to wait; null if there is none. */
 async function findReason() {
   const all = await Promise.all(REPLICATED_LOG_NODES.split(',').map((url) => get(`${url}/health`)));
@@ -51,6 +59,11 @@ async function findReason() {
     ...master.secondaries.filter(({ id }) => id !== EXCEPT).map(explainSecondary),
     ...readers.map((url) => explainNotReady(new URL(url).hostname, url)),
   ]);
+  if (TOKENS_VERSION) {
+    const urls = [...master.secondaries.map(({ url }) => url), ...readers];
+    const others = await Promise.all(urls.map((url) => get(`${url}/health`)));
+    reasons.push(...[master, ...others].map(explainTokens));
+  }
   return reasons.find(Boolean) ?? null;
 }
 

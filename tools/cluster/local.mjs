@@ -148,6 +148,7 @@ function settingsOf(name) {
     if (fault) env[fault] = settings[`${name.toUpperCase()}_${fault}`] ?? '';
   }
   if (env.DATA_DIR) env.DATA_DIR += `/${name}`;
+  if (env.TOKENS_DIR) env.TOKENS_FILE ||= `${env.TOKENS_DIR}/tokens.json`;
   if (env.TLS_DIR) {
     env.TLS_CERT_FILE = `${env.TLS_DIR}/tls.crt`;
     env.TLS_KEY_FILE = `${env.TLS_DIR}/tls.key`;

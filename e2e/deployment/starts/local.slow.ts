@@ -6,6 +6,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { CommandRun, type Ended } from '../../../harness/support/command.ts';
 import { isInDepth } from '../../../harness/support/depth.ts';
 import { waitFor } from '../../../harness/support/wait.ts';
+import { NEW_TOKEN, OLD_TOKEN, replaceTokens, waitForTokens } from '../named-tokens.ts';
 import { Clone } from './clone.ts';
 import { assertSucceeded, type Settings, type Source, testRow } from './table.ts';
 
@@ -83,6 +84,14 @@ describe('make up without Docker', () => {
     const { errors } = await clone.run('make up');
     assert.match(errors, /the log in my logs\/master\. .* make up .*DATA_DIR='my logs'$/m);
     assert.equal((await clone.run("rm -r 'my logs' && make up")).errors, '');
+  });
+
+  it('accepts the named tokens of TOKENS_DIR', async (t) => {
+    const clone = await createLocal(t);
+    replaceTokens(clone.path, OLD_TOKEN);
+    assertSucceeded(await clone.run('make up API_TOKEN=of-admins TOKENS_DIR=./tokens'));
+    const nodes = [0, 1, 2].map((index) => `http://127.0.0.1:${clone.port + index}`);
+    await waitForTokens(nodes, OLD_TOKEN, NEW_TOKEN);
   });
 
   it('creates files with tokens, logs and messages that only their owner can read', async (t) => {

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
+import { OLD_TOKEN, replaceTokens } from '../named-tokens.ts';
 import { FakeEngineClone } from './fake-engine.ts';
 import { assertSucceeded, type Settings } from './table.ts';
 
@@ -17,6 +18,7 @@ describe('make swarm on three machines', () => {
     [{ API_TOKEN: '', ALLOW_ANONYMOUS: 'false' }, /^API_TOKEN must be set/],
     [{ TLS_DIR: 'certs' }, /^a swarm does not support TLS_DIR/],
     [{ TLS_CERT_FILE: 'tls.crt' }, /^a swarm does not support TLS_CERT_FILE/],
+    [{ TOKENS_DIR: '/missing' }, /^TOKENS_DIR must contain tokens\.json/],
     [DISKS, /Set these in \.env: S1_MACHINE S2_MACHINE MASTER_MACHINE$/m],
     [{ ...PINNED_DISKS, MORE_SECONDARIES: '1' }, /\.env: MORE_MACHINE$/m],
     [{ FAILOVER: '1', B_MACHINE: 'm2' }, /\.env: A_MACHINE C_MACHINE$/m],
@@ -78,6 +80,19 @@ describe('make up in Docker', () => {
       const { errors } = await clone.start(settings, '.env', {});
       assert.equal(/other than loopback, so set API_TOKEN/.test(errors), !isStarted);
       assert.equal(clone.engine.restarts.length > 0, isStarted);
+    });
+  }
+
+  for (const [settings, error] of [
+    [{ TOKENS_FILE: 'tokens/tokens.json' }, /^a container cannot read TOKENS_FILE/],
+    [{ TOKENS_DIR: 'tokens' }, /TOKENS_DIR must start with/],
+    [{ TOKENS_DIR: './tokens' }, /^TOKENS_DIR needs API_TOKEN/],
+  ] as const) {
+    it(`starts no nodes with ${JSON.stringify(settings)}`, async (t) => {
+      const clone = await FakeEngineClone.create(t, 'up');
+      replaceTokens(clone.path, OLD_TOKEN);
+      assert.match((await clone.start(settings, '.env', {})).errors, error);
+      assert.deepEqual(clone.engine.restarts, []);
     });
   }
 
