@@ -6,10 +6,15 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import { findCommands } from '../../harness/deploy/kubernetes-manual.ts';
+import {
+  NEW_TOKEN,
+  OLD_TOKEN,
+  replaceTokens,
+  waitForTokens,
+} from '../../harness/deploy/named-tokens.ts';
 import { waitFor } from '../../harness/support/wait.ts';
 import { assertStartedFromCache } from './compile-cache.ts';
 import { appendAndRead, clone, requiresClusterToken, skip } from './docker-clone.ts';
-import { NEW_TOKEN, OLD_TOKEN, replaceTokens, waitForTokens } from './named-tokens.ts';
 
 function runDocker(...args: string[]) {
   return promisify(execFile)('docker', args, { maxBuffer: 16 * 1024 * 1024 });

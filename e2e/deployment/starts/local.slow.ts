@@ -3,10 +3,15 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import {
+  NEW_TOKEN,
+  OLD_TOKEN,
+  replaceTokens,
+  waitForTokens,
+} from '../../../harness/deploy/named-tokens.ts';
 import { CommandRun, type Ended } from '../../../harness/support/command.ts';
 import { isInDepth } from '../../../harness/support/depth.ts';
 import { waitFor } from '../../../harness/support/wait.ts';
-import { NEW_TOKEN, OLD_TOKEN, replaceTokens, waitForTokens } from '../named-tokens.ts';
 import { Clone } from './clone.ts';
 import { assertSucceeded, type Settings, type Source, testRow } from './table.ts';
 

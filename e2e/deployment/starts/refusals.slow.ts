@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { OLD_TOKEN, replaceTokens } from '../named-tokens.ts';
+import { OLD_TOKEN, replaceTokens } from '../../../harness/deploy/named-tokens.ts';
 import { FakeEngineClone } from './fake-engine.ts';
 import { assertSucceeded, type Settings } from './table.ts';
 

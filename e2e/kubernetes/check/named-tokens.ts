@@ -1,8 +1,8 @@
 /** The manual's steps for named tokens and for an application, on every kind of pod. */
 import assert from 'node:assert/strict';
 import { findCommands } from '../../../harness/deploy/kubernetes-manual.ts';
+import { formatTokens, NEW_TOKEN, OLD_TOKEN } from '../../../harness/deploy/named-tokens.ts';
 import { readSection } from '../../../harness/manual/pages.ts';
-import { formatTokens, NEW_TOKEN, OLD_TOKEN } from '../../deployment/named-tokens.ts';
 import type { Namespace } from './namespace.ts';
 import type { ScenarioContext } from './scenario.ts';
 

@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { waitFor } from '../../harness/support/wait.ts';
+import { waitFor } from '../support/wait.ts';
 
 export const OLD_TOKEN = 'the-old-token-of-billing';
 export const NEW_TOKEN = 'the-new-token-of-billing';
