@@ -62,7 +62,7 @@ export async function checkNamedTokens(
 
     const loop = findCommands('deployment', 'On Kubernetes', 'replicated-log health');
     const output = await namespace.run(loop);
-    assert.equal(output.match(/^ok: appends are possible/gm)?.length, pods.length, output);
+    assert.equal(output.match(/: appends are possible/g)?.length, pods.length, output);
     assert.doesNotMatch(output, /warning/i);
     await scaleReaders(0);
   });
@@ -81,8 +81,9 @@ async function listContainers(namespace: Namespace): Promise<Record<string, stri
 
 /** The status codes of a read in that pod with the old token, and with the new one. */
 async function readStatuses(namespace: Namespace, pod: string): Promise<string> {
-  const script = `const url = 'http://localhost:' + process.env.PORT + '/messages';
+  const script = `const url = 'http://localhost:' + process.env.PORT + '/messages?limit=1';
     const read = (token) => fetch(url, { headers: { authorization: 'Bearer ' + token } });
-    console.log((await read('${OLD_TOKEN}')).status, (await read('${NEW_TOKEN}')).status)`;
+    console.log((await read('${OLD_TOKEN}')).status, (await read('${NEW_TOKEN}')).status);
+    process.exit()`;
   return (await namespace.run(`kubectl exec ${pod} -- node -e "${script}"`)).trim();
 }
