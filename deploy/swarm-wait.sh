@@ -3,6 +3,8 @@
 progress_seconds=5
 # A task can fail once or twice on a network or a port that is not available yet.
 task_failures_max=3
+# A job ends by itself this long after its wait has failed, because removing its service does not stop it.
+job_margin_seconds=30
 
 # Runs caught-up.mjs as a job on the stack's network, the only place from which the nodes are reachable on every swarm.
 #   wait_until_caught_up SERVICES OPTION...   the options are those of the job
@@ -33,6 +35,7 @@ run_job() {
   # The command returns when the job has succeeded, and never if the job cannot start.
   docker service create --quiet --name "${stack}_ready" --mode "$mode" \
     --restart-delay 1s --no-healthcheck --no-resolve-image --with-registry-auth \
+    --env "WAIT_SECONDS=$((SWARM_WAIT_SECONDS + job_margin_seconds))" \
     "$@" "$image" --input-type=module -e "$(cat "tools/cluster/$script")" >"$job_output" 2>&1 &
   job=$!
   wait_for "ready $watched" has_job_ended
@@ -54,9 +57,9 @@ remove_job() {
   [ -z "${job:-}" ] || kill "$job" 2>/dev/null || true
   [ -z "${job_output:-}" ] || rm -f "$job_output"
   docker service rm "${stack}_ready" >/dev/null 2>&1 || return 0
-  # Docker keeps the container of a completed job, and with it the image.
+  # Docker keeps the container of a job, and with it the image. A running one also prevents the network's removal.
   for container in $(docker ps --all --quiet --filter "label=com.docker.swarm.service.name=${stack}_ready"); do
-    docker rm "$container" >/dev/null 2>&1 || true
+    docker rm --force "$container" >/dev/null 2>&1 || true
   done
 }
 

@@ -3,6 +3,7 @@
  * the wait. It runs in a container, like a node, and takes its settings from the environment:
  *   TOKENS_VERSION   the first digits of the file's SHA-256
  *   MACHINE          the name of this machine
+ *   WAIT_SECONDS     exit with 1 after this time
  */
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -10,7 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 const POLL_MS = 250;
 
-const { TOKENS_VERSION, MACHINE } = process.env;
+const { TOKENS_VERSION, MACHINE, WAIT_SECONDS } = process.env;
 
 /** The reason to wait; null if there is none. */
 function findReason() {
@@ -26,5 +27,6 @@ let printed = null;
 for (let reason = findReason(); reason !== null; reason = findReason()) {
   if (reason !== printed) console.log(reason);
   printed = reason;
+  if (process.uptime() > Number(WAIT_SECONDS)) process.exit(1);
   await sleep(POLL_MS);
 }
