@@ -1,5 +1,6 @@
 /** The manual's steps for named tokens and for an application, on every kind of pod. */
 import assert from 'node:assert/strict';
+import { hash } from 'node:crypto';
 import { findCommands } from '../../../harness/deploy/kubernetes-manual.ts';
 import { formatTokens, NEW_TOKEN, OLD_TOKEN } from '../../../harness/deploy/named-tokens.ts';
 import { readSection } from '../../../harness/manual/pages.ts';
@@ -62,8 +63,8 @@ export async function checkNamedTokens(
 
     const loop = findCommands('deployment', 'On Kubernetes', 'replicated-log health');
     const output = await namespace.run(loop);
-    assert.equal(output.match(/: appends are possible/g)?.length, pods.length, output);
-    assert.doesNotMatch(output, /warning/i);
+    const version = hash('sha256', formatTokens(NEW_TOKEN)).slice(0, 8);
+    for (const pod of pods) assert.match(output, new RegExp(`^${pod} .* ${version}\\b`, 'm'));
     await scaleReaders(0);
   });
 }
