@@ -67,7 +67,7 @@ describe('the audit log', { concurrency: true }, () => {
     await sendAsClient('DELETE', `${follower.url}/messages?before=2`, 'ann');
     const fields = ['by', 'client', 'via'];
     assert.deepEqual(
-      await awaitLines(master.process, 'dead-letters-discarded', ['consumer', 'seqs', ...fields]),
+      await awaitLines(master.process, 'messages-discarded', ['consumer', 'seqs', ...fields]),
       [['c', [2], 'mail', CLIENT, '127.0.0.1']],
     );
     for (const event of ['trim-requested', 'audit'])

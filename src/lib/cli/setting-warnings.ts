@@ -40,7 +40,7 @@ export function listTokensWarnings(
     .filter(({ tokensFile }) => tokensFile?.refused)
     .map(
       ({ nodeId }) =>
-        `the TOKENS_FILE of ${nodeId} is missing or invalid, so its earlier tokens still work; see tokens-refused in its log`,
+        `the TOKENS_FILE of ${nodeId} is missing or invalid, so its earlier tokens still work, and it cannot restart; see tokens-refused in its log`,
     );
   const versions = new Map(nodes.map((node) => [node.nodeId, node.tokensFile?.version ?? 'none']));
   const list = Array.from(versions, ([id, version]) => `${id} has ${version}`).join(', ');

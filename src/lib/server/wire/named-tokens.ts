@@ -76,7 +76,7 @@ function parseEntry(name: string, entry: unknown) {
   if (role === undefined) throw invalidEntry(name, 'needs the "role" read, append or admin');
   const digests = [entry.sha256].flat();
   if (!digests.every(isDigest))
-    throw invalidEntry(name, 'needs "sha256", a list of digests with 64 hex digits each');
+    throw invalidEntry(name, 'needs digests of 64 hex digits in "sha256", not the tokens');
   const reads = entry.reads === undefined ? null : parseReads(name, role, entry.reads);
   return { role, reads, digests: digests.map((digest) => digest.toLowerCase()) };
 }

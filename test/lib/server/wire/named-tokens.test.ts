@@ -69,7 +69,7 @@ describe('a tokens file is invalid, and its error quotes no value,', () => {
     ],
     'with an unknown field': [withKim({ writes: ['a'] }), /"kim" has a field other than/],
     'with an unknown role': [withKim({ role: 'write' }), /"role" read, append or admin/],
-    'without digests': [withKim({ sha256: undefined }), /needs "sha256"/],
+    'without digests': [withKim({ sha256: undefined }), /needs digests/],
     'with a token as a digest': [withKim({ sha256: [SECRET] }), /64 hex digits/],
     'with a nested digest': [withKim({ sha256: [[A]] }), /64 hex digits/],
     'with a digest twice': [withKim({ sha256: [A, A.toUpperCase()] }), /a token of "kim"/],

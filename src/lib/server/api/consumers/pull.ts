@@ -112,7 +112,7 @@ export function runPull(
         const pull = new Pull(master, consumer, request, poll, output, now, Date.now());
         if (pull.discarded.length > 0) {
           const fields = { consumer: name, seqs: pull.discarded, ...describeRequester(context) };
-          context.logger.audit?.('dead-letters-discarded', fields);
+          context.logger.audit?.('messages-discarded', fields);
         }
         resolve(completePull(port, context.res, name, pull, output));
       },

@@ -46,6 +46,6 @@ export interface Settled {
   readonly ignored: DeliveryId[];
   /** The acks that need a read of the log, by descending seq. They take effect in `applyAcks`. */
   readonly pendingAcks: DeliveryId[];
-  /** The seqs of the dead letters among the acks. */
+  /** The seqs of the dead letters and delayed messages that the acks discard. */
   readonly discarded: number[];
 }

@@ -68,10 +68,8 @@ export class ClientTokens {
     const sent = readBearerToken(req);
     if (sent === '') throw new HttpProblem('unauthorized', "send 'Authorization: Bearer <token>'");
     const token = this.#find(sent) ?? this.#find(withoutQuotes(sent));
-    if (token === undefined) {
-      const detail = 'this node does not accept the token; it is wrong, revoked, or not loaded yet';
-      throw new HttpProblem('unauthorized', detail);
-    }
+    if (token === undefined)
+      throw new HttpProblem('unauthorized', 'the token is wrong, revoked, or not loaded yet');
     const required = findRequiredRole(route);
     if (TOKEN_ROLES.indexOf(token.role) < TOKEN_ROLES.indexOf(required))
       throw new HttpProblem('forbidden', describeMissingRole(token, required));

@@ -283,11 +283,14 @@ it('a pull reports the ack of a dead letter that has been retried as ignored', (
   harness.replicate().ended({ ...NOTHING, expired: pull.taken, ignored: pull.taken });
 });
 
-it('a pull lists the dead letters that it discards, and no other ack', () => {
-  const harness = consuming(2);
-  const ids = harness.take({ max: 2 });
-  const nack = ids.slice(1).map((id) => ({ id, error: 'e', retryMs: null, isPermanent: true }));
+it('a pull lists the dead and delayed messages that it discards, and no ack of a worker', () => {
+  const harness = consuming(4);
+  const ids = harness.take({ max: 4 });
+  const failure = { error: 'e', retryMs: 9000 };
+  const nack = ids.slice(1).map((id) => ({ id, ...failure, isPermanent: id.seq === 2 }));
   harness.begin({ nack, max: 0 });
-  assert.deepEqual(harness.begin({ ack: ids, max: 0 }).core.discarded, [2]);
-  assert.deepEqual(harness.begin({ ack: ids, max: 0 }).core.discarded, []);
+  // Seqs 2 and 3 get the ids that a listing shows, and seq 4 a late ack.
+  const ack = ids.map((id) => ([2, 3].includes(id.seq) ? { ...id, serial: id.serial + 1 } : id));
+  assert.deepEqual(harness.begin({ ack, max: 0 }).core.discarded, [2, 3]);
+  assert.deepEqual(harness.begin({ ack, max: 0 }).core.discarded, []);
 });
