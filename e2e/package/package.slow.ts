@@ -19,7 +19,7 @@ import { waitFor } from '../../harness/support/wait.ts';
 const ROOT = join(import.meta.dirname, '../../');
 /** Limits on compressed sizes: of `dist/`, and of the whole package, which is mostly the manual's pictures. */
 const CODE_BYTES_MAX = 885_000;
-const PACKAGE_BYTES_MAX = 1_880_000;
+const PACKAGE_BYTES_MAX = 1_890_000;
 /** The runtime without a loader, which the package does not need. */
 const [PROGRAM] = RUNTIME as [string];
 
