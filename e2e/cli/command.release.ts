@@ -197,7 +197,7 @@ describe('the command', () => {
         [
           'apend x',
           64,
-          "unknown command 'apend'; known commands: demo, append, read, tail, consume, consumers, trim, backup, restore, health, handover, members, verify, master, secondary, streams",
+          "unknown command 'apend'; known commands: demo, append, read, tail, consume, consumers, trim, backup, restore, health, handover, members, verify, token, master, secondary, streams",
         ],
       ];
       const checks = failures.map(async ([line, wanted, message]) => {
