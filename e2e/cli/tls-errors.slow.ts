@@ -31,7 +31,7 @@ const CALLS = [
   'members add d',
   'streams --port 0',
 ];
-const WITHOUT_CONNECTION = ['demo', 'restore', 'verify', 'master', 'secondary'];
+const WITHOUT_CONNECTION = ['demo', 'restore', 'verify', 'token', 'master', 'secondary'];
 
 /** Starts a master whose certificate is valid for this many days. */
 async function startWithTls(t: TestContext, days: number) {
