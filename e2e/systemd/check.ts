@@ -66,7 +66,7 @@ it('the production page, from one node to three', async (t) => {
     await setUp(a);
     await a.waitForHealth();
     await a.call('append Kept');
-    assert.match((await a.attempt('replicated-log read --nodes 8080')).errors, /API_TOKEN/);
+    assert.match((await a.attempt('replicated-log read --nodes 8080')).errors, /READ_TOKEN/);
   });
 
   await step('confines the node, and hides its files from other users', async () => {

@@ -43,7 +43,7 @@ import {
 const UNITLESS_WORDS = [
   'appends attempts available clients elections entries frames handovers letters messages',
   'reads required segments settings epoch length start',
-  'full info known limited only paused retention role stale status stopped',
+  'full info known limited only paused refused retention role stale status stopped',
 ].flatMap((words) => words.split(' '));
 /** Nodes round some times to whole ms. */
 const ROUNDING_SECONDS = 0.002;
