@@ -32,9 +32,14 @@ export class Comparison {
    * Runs a slice of `steps` steps per contender and repetition.
    * @param operations the number of operations in one step
    */
-  static async run(contenders: readonly Contender[], steps: number, operations = 1) {
+  static async run(
+    contenders: readonly Contender[],
+    steps: number,
+    operations = 1,
+    repetitions = REPETITIONS,
+  ) {
     const measure = (contender: Contender) => runSlice(contender, steps, operations);
-    return new Comparison(await interleave(contenders, REPETITIONS, measure));
+    return new Comparison(await interleave(contenders, repetitions, measure));
   }
 
   private constructor(costs: ReadonlyMap<Contender, readonly Cost[]>) {

@@ -12,7 +12,8 @@ import type { Cell } from '../report/table.ts';
 import { settings } from '../settings.ts';
 import type { Scenario } from './scenario.ts';
 
-const TOKENS = ['shared', 'billing'] as const;
+/** Many short slices, because the difference is smaller than the machine's variation from one second to the next. */
+const REPETITIONS = settings.isQuick ? 10 : 200;
 
 interface Workload {
   readonly name: string;
@@ -22,10 +23,10 @@ interface Workload {
 }
 
 const WORKLOADS: readonly Workload[] = [
-  { name: 'one at a time', atOnce: 1, steps: 300, hasTags: false },
-  { name: '64 at once', atOnce: 64, steps: 200, hasTags: false },
-  { name: '2,000 at once', atOnce: 2000, steps: 30, hasTags: false },
-  { name: '2,000 at once, with 3 tags', atOnce: 2000, steps: 30, hasTags: true },
+  { name: 'one at a time', atOnce: 1, steps: 20, hasTags: false },
+  { name: '64 at once', atOnce: 64, steps: 10, hasTags: false },
+  { name: '2,000 at once', atOnce: 2000, steps: 1, hasTags: false },
+  { name: '2,000 at once, with 3 tags', atOnce: 2000, steps: 1, hasTags: true },
 ];
 
 export const tokens: Scenario = {
@@ -42,18 +43,23 @@ export const tokens: Scenario = {
     const clusters = [await start(), await start()] as const;
     const rows: Cell[][] = [];
     for (const workload of WORKLOADS) {
-      const shared = createContender(clusters[0], TOKENS[0], workload);
-      const named = createContender(clusters[1], TOKENS[1], workload);
-      const steps = settings.isQuick ? workload.steps / 10 : workload.steps;
-      const result = await Comparison.run([shared, named], steps, workload.atOnce);
+      const shared = createContender(clusters[0], 'shared', workload);
+      const named = createContender(clusters[1], 'billing', workload);
+      const { name, steps, atOnce } = workload;
+      const result = await Comparison.run([shared, named], steps, atOnce, REPETITIONS);
       rows.push([
-        workload.name,
-        ...[shared, named].map((contender) => median(result.values(contender, 'cpuUs'))),
-        result.ratio(named, shared),
-        result.ratio(named, shared, 'elapsedUs'),
+        name,
+        median(result.values(shared, 'cpuUs')),
+        result.ratio(named, shared).median,
+        result.ratio(named, shared, 'elapsedUs').median,
       ]);
     }
-    const columns = ['appends', 'shared: CPU µs', 'named: CPU µs', 'ratio of CPU', 'ratio of time'];
+    const columns = [
+      'appends',
+      'shared token: CPU µs',
+      'named ÷ shared: CPU',
+      'named ÷ shared: time',
+    ];
     return { tables: [{ title: tokens.shows, columns, rows }] };
   },
 };
