@@ -30,7 +30,13 @@ describe('the router', () => {
     ['an undeclared parameter', { query: ['a'] }, 'b=1', 400, /known parameters: a/],
     ['a repeated parameter', { query: ['a'] }, 'a=1&a=2', 400, /given twice/],
     ['an unchecked query', { query: 'unchecked' }, 'a=1&a=2', 200, /^\[\]/],
-    ['a missing token, before it checks the query', { access: 'client' }, 'a=1', 401, /Authorization: Bearer/],
+    [
+      'a missing token, before it checks the query',
+      { access: 'client' },
+      'a=1',
+      401,
+      /Authorization: Bearer/,
+    ],
     ['a problem of `prepare`, before it checks the query', { prepare }, 'a=1', 404, /secondary/],
   ];
   for (const [name, declared, query, status, body] of table) {
