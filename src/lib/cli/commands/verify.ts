@@ -55,7 +55,7 @@ function formatLog({ logId, start, length, lastTime, segments, consumers }: Veri
       : `seq ${start} to ${length}`;
   const counts = `${formatCount(segments, 'segment')}, ${formatCount(consumers?.length ?? 0, 'consumer')}`;
   const time = lastTime === null ? '' : `, last message at ${lastTime}`;
-  return `ok: ${range}, ${counts}${time}, log ${logId}`;
+  return `ok: ${range}, ${counts}, log ${logId}${time}`;
 }
 
 function formatFailure({ damaged, unreadable }: Verified): string {
