@@ -3,6 +3,7 @@
  * node then reports that, and is not ready. Replication and elections do not depend on it.
  */
 
+import { RESTORED_PREFIX } from '../../protocol/cluster/log-id.ts';
 import { majorityOf } from './quorum.ts';
 import type { LogEvent } from './rejection.ts';
 import type { HeartbeatRequest } from './rpc.ts';
@@ -73,7 +74,10 @@ export class LogMismatch {
 
   #report(logId: string, clusterLogId: string): void {
     const isNew = this.reason === null;
-    const reason = `${LOG_MISMATCH}this node has the log ${logId}, but the cluster has a different log, ${clusterLogId}, as after a restore without this node or with another --log-id. ${ADVICE}`;
+    const cause = logId.startsWith(RESTORED_PREFIX)
+      ? `as after a restore of only some nodes, or with another --log-id. If this node's log is the right one, restore the others with --log-id ${logId}`
+      : 'as after a restore without this node or with another --log-id';
+    const reason = `${LOG_MISMATCH}this node has the log ${logId}, but the cluster has a different log, ${clusterLogId}, ${cause}. ${ADVICE}`;
     this.reason = reason;
     const fields = { logId, clusterLogId, reason };
     if (isNew) this.#logEvent({ level: 'error', event: 'log-mismatch', fields });

@@ -26,8 +26,8 @@ export interface OfferedLog {
  * local log, which needs no fetch.
  *
  * @param hasCompleteQuorum whether enough complete nodes with this logId have responded
- * @param isFixed whether the master is fixed. It then prefers its restored log to any other, because the
- *   log that the restore has replaced is usually longer.
+ * @param isFixed whether the master is fixed. It then never gives up a restored log: adopting the log of
+ *   secondaries that the restore has left out would silently undo that restore.
  */
 export function bestLog(
   { logId, log, newestEpochStart: lastBallot, hasLog }: Replica,
@@ -49,7 +49,7 @@ export function bestLog(
     rank(a) - rank(b);
   logs.sort(order);
   if (isFixed && hasLog && logId?.startsWith(RESTORED_PREFIX))
-    logs.sort((a, b) => Number(b.logId === logId) - Number(a.logId === logId));
+    return logs.find((offered) => offered.logId === logId) as OfferedLog;
   return logs.find((offered) => hasCompleteQuorum(offered.logId)) ?? logs[0] ?? null;
 }
 
