@@ -13,6 +13,7 @@ import { readSegment } from '../server/storage/startup/segment-reader.ts';
 import { isUnfinishedBackup } from '../server/storage/unfinished-backup.ts';
 import { RESTORING_NAME } from '../server/storage/unfinished-restore.ts';
 import { BackupRejection } from './errors.ts';
+import { assertSameReplacements, type Replacements } from './replacements.ts';
 
 /** The size of one read. */
 const CHUNK_BYTES = 1024 * 1024;
@@ -27,10 +28,10 @@ export interface Inspection {
 const NO_BACKUP: Inspection = { end: null, isBlank: true };
 
 /**
- * Throws a `BackupRejection` if the directory has something other than a backup, and a `StorageError` if it
- * cannot be read.
+ * Throws a `BackupRejection` if the directory has something other than a backup with these replacements, and a
+ * `StorageError` if it cannot be read.
  */
-export function inspectDirectory(path: string): Inspection {
+export function inspectDirectory(path: string, replacements: Replacements | null): Inspection {
   const directory = new Directory(path, true, DISK, 'backup');
   try {
     const names = directory.disk.readdirSync(path);
@@ -40,8 +41,10 @@ export function inspectDirectory(path: string): Inspection {
       throw new BackupRejection(`${path} has an unfinished restore; use another directory`);
     const isUnfinished = isUnfinishedBackup(directory);
     const { logId, log, start } = readNewestSegment(directory);
-    if (logId !== null)
+    if (logId !== null) {
+      assertSameReplacements(directory, replacements);
       return { end: findBackupEnd(logId, log), isBlank: isUnfinished && log.length < start };
+    }
     const other = names.find((name) => !isIgnored(name));
     if (other === undefined || isUnfinished) return NO_BACKUP;
     throw new BackupRejection(`${path} contains ${other} and no backup; use an empty directory`);

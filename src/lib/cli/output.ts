@@ -72,6 +72,11 @@ export function formatCount(count: number, noun: string): string {
   return `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`;
 }
 
+/** Formats the seqs of a stored log, such as `seq 1 to 5`. */
+export function formatRange({ start, length }: { start: number; length: number }): string {
+  return length < start ? 'no messages' : `seq ${start} to ${length}`;
+}
+
 /** The options that select the columns of printed entries. */
 export const COLUMNS: Options = {
   long: {

@@ -120,6 +120,17 @@ export function restoreTable(
   });
 }
 
+/** Drops the errors of the messages with these seqs, which may quote their former texts. */
+export function dropErrors(
+  snapshot: TableSnapshot,
+  seqs: Pick<ReadonlySet<number>, 'has'>,
+): TableSnapshot {
+  return changeConsumers(snapshot, (state) => {
+    for (const message of state.open.values())
+      if (message.error && seqs.has(message.seq)) message.error = 'the message was replaced';
+  });
+}
+
 function changeConsumers(
   snapshot: TableSnapshot,
   change: (state: ConsumerState) => void,
