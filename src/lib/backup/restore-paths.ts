@@ -1,14 +1,24 @@
 /** Checks the directories of a restore, before anything is written. */
 import * as fs from 'node:fs';
 import { basename, dirname, join, resolve, sep } from 'node:path';
-import { cannotUse, EXIT_IN_USE, errorCode, StorageError } from '../server/storage/disk.ts';
+import { Directory } from '../server/storage/directory.ts';
+import { cannotUse, DISK, EXIT_IN_USE, errorCode, StorageError } from '../server/storage/disk.ts';
 import { isLocked, isLockFile } from '../server/storage/lock.ts';
 import { RESTORING_NAME } from '../server/storage/unfinished-restore.ts';
 import { BackupRejection } from './errors.ts';
 
-/** The files that an interrupted restore can leave. The next run deletes no others. */
-const LEFTOVER_NAME =
-  /^(?:log(?:-\d+-from-\d+)?\.ndjson|index-\d+-from-\d+\.bin|lookup-\d+\.bin|consumers(?:\.patch)?\.json|checkpoint\.json|reserve|(?:backup|restore)-unfinished)(?:\.(?:new|next|probe|unsynced))?$/;
+/** The files that a node or an interrupted restore can leave. A restore deletes no others. */
+const NODE_FILE =
+  /^(?:(?:log|log-\d+-from-\d+|repair|discarded-.+)\.ndjson|(?:index-\d+-from-\d+|lookup-\d+)\.bin|(?:consumers|consumers\.patch|checkpoint|scrub|members|disk)\.json|members|reserve|(?:backup|restore)-unfinished)(?:\.(?:new|next|probe|unsynced))?$/;
+
+export function isNodeFile(name: string): boolean {
+  return NODE_FILE.test(name);
+}
+
+/** For reading a directory without its lock. */
+export function viewDirectory(path: string): Directory {
+  return new Directory(path, false, DISK, 'backup');
+}
 
 /** Throws a `BackupRejection` if a path equals another or the backup, or is inside one of them. */
 export function assertSeparate(backup: string, paths: readonly string[]): void {
@@ -43,7 +53,7 @@ export function listFiles(path: string): string[] {
 export function assertEmpty(path: string): void {
   const names = listFiles(path);
   const isUnfinished = names.includes(RESTORING_NAME);
-  const other = names.find((name) => !(isUnfinished && LEFTOVER_NAME.test(name)));
+  const other = names.find((name) => !(isUnfinished && isNodeFile(name)));
   if (other === undefined) return;
   throw new BackupRejection(
     `${path} is not empty: it contains ${other}; restore into a new or empty directory`,
@@ -53,6 +63,6 @@ export function assertEmpty(path: string): void {
 /** Throws a `StorageError` if another process has locked the directory. */
 export async function assertUnused(path: string): Promise<void> {
   if (listFiles(path).length === 0 || !(await isLocked(resolve(path)))) return;
-  const advice = 'restore into a new or empty directory';
+  const advice = 'stop that process, or restore into a new or empty directory';
   throw new StorageError(EXIT_IN_USE, `${path}: is in use by another process; ${advice}`);
 }
