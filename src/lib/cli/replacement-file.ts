@@ -17,7 +17,6 @@ const FILE_BYTES_MAX = 256 * 1024 * 1024;
 /** A text may grow up to the default of `MAX_MESSAGE_BYTES`. */
 const TEXT_BYTES_MAX = 1024 * 1024;
 const CONCURRENT_READS = 64;
-const FIELDS = ['seq', 'message', 'time', 'tags', 'by'];
 /** Such a message has the lengths of its data, and a gateway ignores it if they are wrong. */
 const GATEWAY_MESSAGE = /^streams\/\d+[ <|>]/;
 
@@ -35,7 +34,7 @@ export async function readReplacements(
     if (line.trim() === '') continue;
     const edit = parseJson(line);
     if (!isEntry(edit)) {
-      const form = 'a JSON object with a seq and a string as its message, and no field of your own';
+      const form = 'a JSON object with a seq and a string as its message';
       throw reject(file, `line ${number} is not a line of read --json, which is ${form}`);
     }
     if (edits.has(edit.seq)) throw reject(file, `line ${number} repeats seq ${edit.seq}`);
@@ -67,12 +66,7 @@ async function* readLines(file: string): AsyncGenerator<string> {
 
 function isEntry(value: unknown): value is Entry {
   const { seq, message } = Object(value);
-  return (
-    Number.isSafeInteger(seq) &&
-    seq >= 1 &&
-    typeof message === 'string' &&
-    Object.keys(value as object).every((name) => FIELDS.includes(name))
-  );
+  return Number.isSafeInteger(seq) && seq >= 1 && typeof message === 'string';
 }
 
 async function checkEdits(
