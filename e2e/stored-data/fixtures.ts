@@ -34,6 +34,7 @@ export const FIXTURES = {
   'read-model': ['3e8f631c', V0_11_0, V0_12_0],
   'lost-statement': ['67a1c23f'],
   'named-tokens': ['0e3ed70e'],
+  'replaced-backup': ['04174600'],
 } as const;
 
 export type Scenario = keyof typeof FIXTURES;

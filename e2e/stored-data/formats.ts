@@ -51,6 +51,7 @@ export const FORMATS = {
   'replicated-log-consumers-patch/1': sign('0a301b3e', 'rare', /^consumers\.patch\.json$/),
   backup: sign('1d1aace9', 'backup', LOG, 'replicated-log/2'),
   'replicated-log-backup/1': sign('b4df67c3', 'backup', /^is-backup$/),
+  'replicated-log-replacements/1': sign('04174600', 'replaced-backup', /^replacements\.json$/),
   'restored backup': sign('93977759', 'restore', LOG, '{"complete":true'),
   'streams/1': sign('6efd741', 'elected', LOG, '"message":"streams/1'),
   'streams/2': sign('619f9a8', 'elected', LOG, '"message":"streams/2'),

@@ -12,6 +12,7 @@ import { writeNamedEntries } from './named-tokens.ts';
 import { writeOutbox } from './outbox.ts';
 import { writeRareFiles } from './rare-files.ts';
 import { writeLostStatement, writeReadModel } from './read-model.ts';
+import { writeReplacedBackup } from './replaced-backup.ts';
 
 /** Each writes its files into `root`, and returns what they must contain. */
 const WRITERS: Record<Scenario, (build: Build, root: string) => Promise<unknown>> = {
@@ -26,6 +27,7 @@ const WRITERS: Record<Scenario, (build: Build, root: string) => Promise<unknown>
   'read-model': writeReadModel,
   'lost-statement': writeLostStatement,
   'named-tokens': writeNamedEntries,
+  'replaced-backup': writeReplacedBackup,
 };
 
 for (const scenario of Object.keys(FIXTURES) as Scenario[]) {
