@@ -14,6 +14,30 @@ export const BACKUP_BUGS: FeatureBugs = {
         'A backup has only committed messages, and fails unless a majority confirms its end',
     },
   },
+  'src/lib/backup/replacements.ts': {
+    'backup: a new text goes to the next message': {
+      text: 'edits.get(from + index)',
+      replacement: 'edits.get(from + index - 1)',
+      guarantee: 'Only the texts of the listed messages change',
+    },
+    'backup: the errors of replaced messages stay': {
+      text: 'dropErrors(table, edits)',
+      replacement: 'table',
+      guarantee: "The consumers' errors for replaced messages are dropped",
+    },
+    'backup: any file continues a backup with replaced texts': {
+      text: '{ format: FORMAT, sha256 }',
+      replacement: '{ format: FORMAT }',
+      guarantee: 'Every run into a directory needs the same file',
+    },
+  },
+  'src/lib/cli/replacement-file.ts': {
+    'backup: a trimmed line hides that nothing was edited': {
+      text: 'changed === 0 && unchanged > 0',
+      replacement: 'changed + trimmed === 0',
+      guarantee: 'Every line is checked before anything is written',
+    },
+  },
   'src/lib/backup/backup-directory.ts': {
     'backup: idempotency keys are not copied': {
       text: '{ epoch, writer }, keys)',

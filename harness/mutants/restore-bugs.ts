@@ -22,6 +22,41 @@ export const RESTORE_BUGS: FeatureBugs = {
       text: 'if (ok)',
       guarantee: 'A restore rejects a damaged backup, and a directory that is not empty',
     },
+    'restore: the directories are not checked under their locks': {
+      text: 'await forEachTarget(targets, ({ directory }) => assertFree(directory.path));',
+      guarantee: '`--over` notices a node that has run since its first check',
+    },
+  },
+  'src/lib/backup/restore-over.ts': {
+    'restore: one later message is overwritten': {
+      text: 'end.length > backup.length',
+      replacement: 'end.length > backup.length + 1',
+      guarantee: '`--over` changes no directory if one has a later message',
+    },
+    'restore: only the lengths of the logs are compared': {
+      text: 'end.length < backup.start',
+      replacement: 'true',
+      guarantee: '`--over` rejects a directory that has diverged from the backup',
+    },
+    'restore: a node of another log is overwritten': {
+      text: 'logId !== backup.logId',
+      replacement: 'false',
+      guarantee: '`--over` rejects another log, and files that no node writes',
+    },
+  },
+  'src/lib/backup/restore-directory.ts': {
+    'restore: a log is deleted before the plan is stored': {
+      text: "directory.readText(RESTORING_NAME) === ''",
+      replacement: 'false',
+      guarantee: 'An interrupted `--over` can be run again',
+    },
+  },
+  'src/lib/server/core/recovery/best-log.ts': {
+    'restore: a fixed master adopts the old log of its secondaries': {
+      text: 'return logs.find((offered) => offered.logId === logId) as OfferedLog;',
+      replacement: 'logs.sort((a, b) => Number(b.logId === logId) - Number(a.logId === logId));',
+      guarantee: 'A fixed master keeps its restored log, and reports the mismatch',
+    },
   },
   'src/lib/backup/restore-paths.ts': {
     'restore: a directory with files is overwritten': {

@@ -4,6 +4,7 @@ import { describe, it } from 'node:test';
 import { MasterHarness } from '../../../../harness/server/core/master-harness.ts';
 import { NodeHarness } from '../../../../harness/server/core/node-harness.ts';
 import { range } from '../../../../harness/support/range.ts';
+import { LogMismatch } from '../../../../src/lib/server/core/log-mismatch.ts';
 import { bestLog } from '../../../../src/lib/server/core/recovery/best-log.ts';
 
 const OTHER = { masterLogId: 'M' };
@@ -28,6 +29,19 @@ describe('A node that a master of a different log polls', () => {
     harness.heartbeat(3);
     assert.equal(node.mismatchKind, null);
     assert.equal(node.staleness(0, null), null);
+  });
+
+  it('names the --log-id for the other nodes only if its own log is restored', () => {
+    const [plain, restored] = ['L', 'restored-1'].map((logId) => {
+      const mismatch = new LogMismatch(() => {});
+      mismatch.checkMembers(logId, ['M', 'M']);
+      return String(mismatch.reason);
+    });
+    assert.doesNotMatch(String(plain), /restore the others/);
+    assert.match(
+      String(restored),
+      /restore the others with --log-id restored-1\. .*start it empty/,
+    );
   });
 
   it('reports nothing while its own master is live', () => {
@@ -124,7 +138,7 @@ describe('A master', () => {
     assert.match(String(harness.is('secondary').node.notReadyReason), /^log-mismatch/);
   });
 
-  it('that is fixed keeps its restored log, unless only a different one has a complete quorum', () => {
+  it('that is fixed keeps its restored log, even if only a different one has a complete quorum', () => {
     const { replica } = new NodeHarness({ isComplete: false });
     replica.begin('restored-1');
     replica.beginEpoch({ epoch: 1, writer: 'W' });
@@ -133,7 +147,7 @@ describe('A master', () => {
       bestLog(replica, new Map([[0, old]]), (id) => quorums.includes(id), isFixed)?.logId;
     assert.equal(choose([]), 'restored-1');
     assert.equal(choose(['M', 'restored-1']), 'restored-1');
-    assert.equal(choose(['M']), 'M');
+    assert.equal(choose(['M']), 'restored-1');
     assert.equal(choose([], false), 'M');
   });
 });

@@ -15,6 +15,7 @@ import {
   type BackupSource,
   beginBackup,
   checkBackupEnd,
+  dropErrors,
   explainUnknownCommit,
   findBackupEnd,
   fitTable,
@@ -123,6 +124,22 @@ describe("a backup's consumer table", () => {
     }));
     const [restored] = restoreTable({ ...table, consumers }, 'M', 5).consumers;
     assert.deepEqual(restored?.open, [1, DEAD, 5, 5, 2, READY, 0, 1]);
+  });
+
+  it('loses the errors of replaced messages, and nothing else', () => {
+    const table = tableOf('1A', 3, 6);
+    const build = (error: string) => ({
+      ...table,
+      consumers: table.consumers.map((row) => ({
+        ...row,
+        open: [1, DEAD, 5, 5, 2, DEAD, 5, 5, 3, READY, 0, 0],
+        errors: [[1, error] as const, [2, 'kept'] as const],
+      })),
+    });
+    assert.deepEqual(
+      dropErrors(build('secret'), new Set([1, 3])),
+      build('the message was replaced'),
+    );
   });
 
   it('moves a consumer back to the end of the log, also after a reset beyond it', () => {
