@@ -1,6 +1,7 @@
 /** `backup`, `verify` and `restore` of a large log. They run from the built package, because a loader would hide a short run. */
-import { rmSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { ReplicatedLogClient } from '../../src/client.ts';
 import { buildPackage } from '../large-log/master.ts';
 import { temporaryDirectory } from '../measure/cleanup.ts';
 import { fill, PACKAGE, startCluster } from '../measure/cluster.ts';
@@ -11,6 +12,7 @@ import type { Scenario } from './scenario.ts';
 
 const MESSAGES = settings.messages;
 const NEW_MESSAGES = 1000;
+const REPLACED = MESSAGES / 10;
 const REPETITIONS = settings.isQuick ? 1 : 2;
 const MIB = 1024 * 1024;
 const RUNTIME = settings.runtime[0] as string;
@@ -30,6 +32,8 @@ export const backup: Scenario = {
     await fill(master, MESSAGES, 1);
     const path = join(disks, 'backup');
     const restored = join(disks, 'restored');
+    const edits = join(disks, 'edits.ndjson');
+    await writeEdits(master.url, edits);
     const runs = new Map<string, Run[]>();
     const measure = async (label: string, ...args: string[]) => {
       runs.set(label, [...(runs.get(label) ?? []), await runCommand(...args)]);
@@ -47,6 +51,13 @@ export const backup: Scenario = {
       await measure('verify', 'verify', path);
       await measure('restore', 'restore', path, restored);
       for (const directory of [path, restored]) rmSync(directory, { recursive: true });
+      const replace = ['backup', path, '--replace', edits, '--nodes', master.url];
+      await measure(
+        `a first backup that replaces ${REPLACED.toLocaleString('en-US')} texts`,
+        ...replace,
+      );
+      await measure('the same backup again', ...replace);
+      rmSync(path, { recursive: true });
     }
     const rows = [...runs].map(([label, all]) => [
       label,
@@ -58,6 +69,15 @@ export const backup: Scenario = {
     };
   },
 };
+
+/** Edits messages that are spread over the whole log. */
+async function writeEdits(url: string, path: string): Promise<void> {
+  const lines: string[] = [];
+  for await (const entry of new ReplicatedLogClient({ nodes: [url] }).readAll())
+    if (entry.seq % (MESSAGES / REPLACED) === 0)
+      lines.push(JSON.stringify({ ...entry, message: entry.message.replace(/^.{20}/, 'removed') }));
+  writeFileSync(path, lines.join('\n'));
+}
 
 async function runCommand(...args: string[]): Promise<Run> {
   const start = performance.now();
