@@ -1,100 +1,32 @@
-/** Runs the commands of docs/operate/remove-a-secret.md, and searches all files for the secret. */
+/** Runs the parts of docs/operate/remove-a-secret.md that `remove-a-secret.slow.ts` omits: several machines, trims and streams. */
 import assert from 'node:assert/strict';
-import * as fs from 'node:fs';
-import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { examplesOf } from '../../harness/manual/examples.ts';
-import { readSection } from '../../harness/manual/pages.ts';
-import { CommandRun, runCommand } from '../../harness/support/command.ts';
-import { newDirectory } from '../../harness/support/directory.ts';
+import pg from 'pg';
+import { runCommand } from '../../harness/support/command.ts';
 import { freePorts } from '../../harness/support/nodes/port.ts';
 import { type Members, processes } from '../../harness/support/nodes/processes.ts';
-import { programOf } from '../../harness/support/runtime.ts';
+import { skipWithoutPostgres, startPostgres } from '../../harness/support/postgres.ts';
 import { DEADLINE_MS, waitFor } from '../../harness/support/wait.ts';
 import { PermanentError, ReplicatedLogClient } from '../../src/client.ts';
+import { EventLog, event } from '../../src/events.ts';
+import { ReadModel } from '../../src/postgres.ts';
+import {
+  DEBUG,
+  findBlock,
+  findSecret,
+  MASK,
+  Operator,
+  PAGE,
+  readFiles,
+  SECRET,
+} from './remove-a-secret-operator.ts';
 
-const SECRET = 'sk-live-Zq7hunter2';
-const OPTIONS = { timeout: 3 * DEADLINE_MS };
-/** At this level the nodes log the most about each message. */
-const DEBUG = { LOG_LEVEL: 'debug' };
-
-/** The code blocks under the heading that starts with this text. */
-function listBlocks(heading: string): string[] {
-  const section = readSection('docs/operate/remove-a-secret.md', heading);
-  return examplesOf(section).map(({ text }) => text);
-}
-
-/** The names of the files below a directory that have the secret. Independent of the page's `grep`. */
-function findSecret(directory: string): string[] {
-  return fs.readdirSync(directory, { recursive: true, encoding: 'utf8' }).filter((name) => {
-    const path = join(directory, name);
-    try {
-      return fs.statSync(path).isFile() && fs.readFileSync(path).includes(SECRET);
-    } catch (error) {
-      // A running node renames its temporary files.
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return false;
-      throw error;
-    }
-  });
-}
-
-/** Follows the page in a working directory of its own. */
-class Operator {
-  readonly directory: string;
-  readonly #t: TestContext;
-  readonly #cluster: Members;
-
-  constructor(t: TestContext, cluster: Members) {
-    this.#t = t;
-    this.#cluster = cluster;
-    this.directory = newDirectory(t);
-    fs.writeFileSync(join(this.directory, 'secret.txt'), `${SECRET}\n`);
-  }
-
-  /** Runs each line, and returns the last output. A `grep` must find nothing, and other commands must succeed. */
-  async run(blocks: readonly string[], variables: NodeJS.ProcessEnv = {}): Promise<string> {
-    const { command, env } = programOf('cli');
-    const cli = command.map((word) => `'${word}'`).join(' ');
-    const all = { ...env, ...variables, REPLICATED_LOG_NODES: this.#cluster.urls.join() };
-    let last = '';
-    for (const line of blocks.flatMap((block) => block.split('\n'))) {
-      const script = `cd '${this.directory}' && ${line.replace(/^replicated-log/, cli)}`;
-      const { code, output, errors } = await new CommandRun(this.#t, ['sh', '-c', script], all)
-        .ended;
-      // The exit code of `grep` is 2 if a running node renames a file meanwhile.
-      if (line.startsWith('grep ')) assert.equal(output, '', line);
-      else assert.equal(code, 0, `${line}\n${errors}`);
-      last = output;
-    }
-    return last;
-  }
-
-  async findLastCopy(): Promise<number> {
-    return Number(/\{"seq":(\d+)\n$/.exec(await this.run(listBlocks('1.')))?.[1]);
-  }
-
-  async trim(seq: number): Promise<void> {
-    await this.run(listBlocks('2.'), { SEQ: `${seq}` });
-  }
-
-  async emptyEachNode(): Promise<void> {
-    const blocks = listBlocks('4.');
-    const master = await this.#cluster.waitUntilHealthy();
-    for (const node of [...this.#cluster.others(master), master]) {
-      const readHealth = () => runCommand(this.#t, this.#cluster.nodes, ['health']).ended;
-      await waitFor('health to report ok', async () => /^ok: /m.test((await readHealth()).output));
-      const variables = { DATA_DIR: node.directory, NODE: node.url };
-      await node.stop();
-      await this.run(blocks.slice(0, 1), variables);
-      await node.start();
-      await this.run(blocks.slice(1), variables);
-    }
-  }
-}
+const OPTIONS = { timeout: 4 * DEADLINE_MS };
+const TRIM_SECTION = 'A secret in a tag or a key';
 
 function connect(t: TestContext, nodes: readonly string[]): ReplicatedLogClient {
-  return new ReplicatedLogClient({ nodes, signal: t.signal });
+  return new ReplicatedLogClient({ nodes, signal: t.signal, onRetry() {} });
 }
 
 async function startFixed(t: TestContext, count = 3): Promise<Members> {
@@ -124,6 +56,20 @@ function startWriters(client: ReplicatedLogClient) {
   };
 }
 
+/** Appends a last message, and asserts that each node has exactly these messages before it. */
+async function assertStored(
+  t: TestContext,
+  cluster: Members,
+  messages: Iterable<[number, string]>,
+) {
+  const last = await connect(t, cluster.urls).append('last', { w: cluster.nodes.length });
+  const expected = new Map(messages).set(last.seq, 'last');
+  for (const url of cluster.urls) {
+    const stored = await Array.fromAsync(connect(t, [url]).readAll({ readConcern: 'local' }));
+    assert.deepEqual(new Map(stored.map(({ seq, message }) => [seq, message])), expected);
+  }
+}
+
 /**
  * Puts the secret into a text, a tag, an idempotency key, an order key, an error and a result, and then adds
  * a harmless dead letter. Returns the seqs of the last two.
@@ -140,12 +86,12 @@ async function leakSecret(client: ReplicatedLogClient) {
     }),
   ];
   const tags = ['job', 'login', `user:${SECRET}`];
-  await client.append(`password ${SECRET}`, { tags, key: `key-${SECRET}` });
+  await client.append(`login of ${SECRET}`, { tags, key: `key-${SECRET}` });
   const result = await waitFor('the result', async () => {
     for await (const entry of client.readAll({ tags: ['result'] })) return entry;
     return null;
   });
-  const harmless = await client.append('harmless', { tags: ['job', 'user:ann'] });
+  const harmless = await client.append('harmless', { tags: ['job', 'user:bob'] });
   await waitFor('two dead letters', async () =>
     (await client.consumers()).some(({ dead }) => dead === 2),
   );
@@ -154,22 +100,110 @@ async function leakSecret(client: ReplicatedLogClient) {
   return { resultSeq: result.seq, harmlessSeq: harmless.seq };
 }
 
+async function findLastCopy(operator: Operator): Promise<number> {
+  const output = await operator.run(findBlock(TRIM_SECTION, 'grep'));
+  return Number(/(\d+)\n$/.exec(output)?.[1]);
+}
+
+async function trim(operator: Operator, seq: number): Promise<void> {
+  await operator.run(findBlock(TRIM_SECTION, '--dry-run'), { SEQ: `${seq}` });
+}
+
+/** Step 3 without `--replace`, into a new directory. Returns what `grep` has printed. */
+async function searchNewBackup(operator: Operator): Promise<string> {
+  await operator.run('rm -rf clean');
+  return operator.run(findBlock('3.', 'grep').replace(' --replace edits.ndjson', ''));
+}
+
+async function replaceEachNode(operator: Operator, cluster: Members): Promise<void> {
+  const master = await cluster.waitUntilHealthy();
+  for (const node of [...cluster.others(master), master]) {
+    await node.stop();
+    node.wipe();
+    await node.start();
+    await cluster.waitUntilHealthy();
+    await operator.waitForOk();
+  }
+}
+
+/** Steps 4 and 5 for a single node. */
+async function restoreSingleNode(operator: Operator, cluster: Members): Promise<void> {
+  await cluster.stop();
+  assert.notDeepEqual(findSecret(cluster.directory('master')), []);
+  await operator.run(findBlock('4.', '--over').replace('data/a data/b data/c', 'data/master'));
+  await operator.startNodes();
+  await operator.searchNodes();
+  await operator.replaceOldBackup();
+}
+
 async function startGateway(t: TestContext, cluster: Members) {
   const port = await freePorts(1);
   const run = runCommand(t, cluster.nodes, ['streams', '--port', `${port}`]);
   const url = `http://127.0.0.1:${port}`;
   await waitFor('the gateway', async () => (await fetch(`${url}/readyz`).catch(() => null))?.ok);
-  return { run, streams: `${url}/v1/stream` };
+  const stop = () => {
+    run.child.kill();
+    return run.ended;
+  };
+  return { run, stop, streams: `${url}/v1/stream` };
 }
 
-describe('docs/operate/remove-a-secret.md', () => {
+describe(PAGE, () => {
+  it(
+    'replaces a text with a fixed master, and the commands for several machines',
+    OPTIONS,
+    async (t) => {
+      const cluster = await startFixed(t);
+      const operator = new Operator(t, cluster);
+      const client = connect(t, cluster.urls);
+      const findCommand = (flag: string) =>
+        findBlock('Restore over the nodes', flag, 'docs/operate/backups.md');
+      const check = (DATA_DIR: string) => operator.run(findCommand('--dry-run'), { DATA_DIR });
+      const stopWriters = startWriters(client);
+      const leaked = await client.append(`login of ${SECRET}`);
+      await operator.takeOldBackup(/log-/);
+
+      await operator.exportAndEdit();
+      await operator.backUp();
+      const written = await stopWriters();
+      assert.equal(await operator.completeBackup(), '');
+      // Only the other machines can notice this append.
+      await cluster.node('s2').stop();
+      written.set((await client.append('late', { w: 2 })).seq, 'late');
+      await cluster.stop();
+      const files = readFiles(cluster.directory(''));
+      await check(cluster.directory('s2'));
+      for (const id of ['master', 's1'])
+        await assert.rejects(
+          check(cluster.directory(id)),
+          /exits with 1: .*which the backup lacks/,
+        );
+      assert.deepEqual(readFiles(cluster.directory('')), files);
+
+      await operator.startNodes();
+      assert.equal(await operator.completeBackup(), '');
+      await cluster.stop();
+      const LOG_ID = 'restored-1798135200';
+      for (const { directory } of cluster.nodes) await check(directory);
+      for (const { directory } of cluster.nodes)
+        await operator.run(findCommand('--log-id'), { DATA_DIR: directory, LOG_ID });
+      await operator.startNodes();
+      await operator.searchNodes();
+      await operator.replaceOldBackup();
+
+      assert.equal((await client.read({ last: 0 })).logId, LOG_ID);
+      await assertStored(t, cluster, written.set(leaked.seq, `login of ${MASK}`));
+      await operator.assertSecretIsGone();
+    },
+  );
+
   const starters = {
     'a fixed': startFixed,
     'an elected': (t: TestContext) => processes.startMembers(t, 3, DEBUG),
   };
   for (const [kind, start] of Object.entries(starters)) {
     it(
-      `leaves the secret in no file, and keeps all later messages, with ${kind} master`,
+      `trims a secret in a tag, and keeps all later messages, with ${kind} master`,
       OPTIONS,
       async (t) => {
         const cluster = await start(t);
@@ -177,92 +211,145 @@ describe('docs/operate/remove-a-secret.md', () => {
         const client = connect(t, cluster.urls);
         const stopWriters = startWriters(client);
         const { resultSeq, harmlessSeq } = await leakSecret(client);
-        await operator.run(['replicated-log backup backup']);
-        const disks = cluster.nodes.map(({ directory }) => directory);
-        const copies = [...disks, join(operator.directory, 'backup')];
-        const isInAll = (file: RegExp) =>
-          copies.every((path) => file.test(findSecret(path).join()));
-        await waitFor(
-          'the secret on all disks',
-          () => isInAll(/log-/) && isInAll(/consumers\.json/),
-        );
+        await operator.takeOldBackup(/log-/, /consumers\.json/);
 
-        assert.equal(await operator.findLastCopy(), resultSeq);
-        await operator.trim(resultSeq);
-        await operator.run(['replicated-log backup backup --trim']);
-        assert(isInAll(/log-/), 'a trim alone removes the secret, so the page can be simpler');
-        await operator.run(listBlocks('3.'));
-        await operator.emptyEachNode();
-        await operator.run([...listBlocks('5.'), 'replicated-log backup backup']);
+        assert.equal(await findLastCopy(operator), resultSeq);
+        await trim(operator, resultSeq);
+        assert.equal(await searchNewBackup(operator), '');
+        for (const { directory } of cluster.nodes)
+          assert.match(
+            findSecret(directory).join(),
+            /log-/,
+            'a trim alone suffices, so the page can be simpler',
+          );
+        await replaceEachNode(operator, cluster);
+        await operator.searchNodes();
+        await operator.replaceOldBackup();
 
         const written = (await stopWriters()).set(harmlessSeq, 'harmless');
-        const { seq: lastSeq } = await client.append('last', { w: 3 });
-        written.set(lastSeq, 'last');
-        const later = new Map([...written].filter(([seq]) => seq > resultSeq));
-        for (const { url } of cluster.nodes) {
-          const stored = new Map<number, string>();
-          for await (const { seq, message } of connect(t, [url]).readAll({ readConcern: 'local' }))
-            stored.set(seq, message);
-          assert.deepEqual(stored, later);
-        }
+        await assertStored(
+          t,
+          cluster,
+          [...written].filter(([seq]) => seq > resultSeq),
+        );
         assert.deepEqual(
           (await client.deadLetters('failing')).map(({ seq }) => seq),
           [harmlessSeq],
         );
         assert.equal((await client.consumer('failing')).skipped, 1);
-        await Promise.all(cluster.nodes.map((node) => node.kill()));
-        assert.deepEqual([...disks, operator.directory].flatMap(findSecret), []);
-        const logged = cluster.nodes.flatMap((node) => node.incarnations).flatMap(({ log }) => log);
-        assert.deepEqual(
-          logged.filter((line) => JSON.stringify(line).includes(SECRET)),
-          [],
-        );
+        await operator.assertSecretIsGone();
       },
     );
   }
 
   it(
-    'finds it in a later idempotency key, and removes it from a single node',
+    'finds it in a later idempotency key and a later error, and removes it from a single node',
     OPTIONS,
     async (t) => {
       const cluster = await startFixed(t, 1);
-      const node = cluster.node('master');
       const operator = new Operator(t, cluster);
       const client = connect(t, cluster.urls);
-      await client.append(SECRET);
+      await client.append('tagged', { tags: [SECRET] });
       const keyed = await client.append('keyed', { key: SECRET });
-      await client.append('later');
+      const later = await client.append('later', { tags: ['job'] });
+      const abort = new AbortController();
+      const worker = client.consume(
+        'failing',
+        { tags: ['job'], signal: abort.signal, onError() {} },
+        () => {
+          throw new PermanentError(SECRET);
+        },
+      );
+      await waitFor('the dead letter', async () => (await client.consumer('failing')).dead === 1);
+      abort.abort();
+      await worker;
+      await operator.takeOldBackup(/log-/, /consumers\.json/);
 
-      await operator.trim(await operator.findLastCopy());
-      await assert.rejects(operator.run(listBlocks('3.')), { actual: /^new-backup\/log-/ });
-      await operator.trim(keyed.seq);
-      await operator.run(['rm -r new-backup', ...listBlocks('3.')]);
-      await node.stop();
-      assert.notDeepEqual(findSecret(node.directory), []);
-      await operator.run(listBlocks('One or two nodes'), { DATA_DIR: node.directory });
-      await cluster.startRecovered();
+      await trim(operator, await findLastCopy(operator));
+      assert.match(await searchNewBackup(operator), /^clean\/log-/m);
+      const line = await operator.run('grep -hFf secret.txt clean/log-*');
+      assert.match(line, new RegExp(`^\\W*(?:seq\\W+)?${keyed.seq}\\b`));
+      await trim(operator, keyed.seq);
+      assert.equal(await searchNewBackup(operator), 'clean/consumers.json\n');
+      await client.discardDeadLetters('failing', await client.deadLetters('failing'));
+      assert.equal(await searchNewBackup(operator), '');
+      await restoreSingleNode(operator, cluster);
 
-      assert.deepEqual(findSecret(node.directory), []);
-      assert.equal(await operator.run(['replicated-log read']), 'later\n');
+      await assertStored(t, cluster, [[later.seq, 'later']]);
+      await operator.assertSecretIsGone();
     },
   );
 
-  it('removes a deleted stream from the log, and keeps the other streams', OPTIONS, async (t) => {
+  it('lets a read model keep its tables through the trim and the restore of a single node', {
+    ...OPTIONS,
+    skip: skipWithoutPostgres,
+  }, async (t) => {
     const cluster = await startFixed(t, 1);
     const operator = new Operator(t, cluster);
-    const { run, streams } = await startGateway(t, cluster);
+    const client = connect(t, cluster.urls);
+    const events = new EventLog(client, { paid: event() });
+    const pool = new pg.Pool({ connectionString: (await startPostgres(t)).url }).on(
+      'error',
+      () => {},
+    );
+    t.after(() => pool.end());
+    await pool.query('CREATE TABLE applied (seq int)');
+    const catchUp = async (from: number) => {
+      const model = new ReadModel(pool, client, { name: 'payments', tags: ['paid'], from });
+      await model.migrate();
+      const abort = new AbortController();
+      const following = model.project(
+        events,
+        { signal: abort.signal, onError() {} },
+        ({ seq }, tx) => tx.query('INSERT INTO applied VALUES ($1)', [seq]),
+      );
+      await model.caughtUp({ signal: AbortSignal.timeout(DEADLINE_MS) }).finally(() => {
+        abort.abort();
+        return following;
+      });
+    };
+    for (const tags of [[], [SECRET], []]) await events.append({ type: 'paid' }, { tags });
+    await catchUp(1);
+
+    await trim(operator, await findLastCopy(operator));
+    assert.equal(await searchNewBackup(operator), '');
+    await restoreSingleNode(operator, cluster);
+    await events.append({ type: 'paid' });
+    await assert.rejects(catchUp(1), { reason: 'log-replaced' });
+    const { rows } = await pool.query(
+      "DELETE FROM read_models WHERE name = 'payments' RETURNING seq",
+    );
+    await catchUp(Number(rows[0].seq) + 1);
+
+    const applied = await pool.query('SELECT seq FROM applied ORDER BY seq');
+    assert.deepEqual(
+      applied.rows.map(({ seq }) => seq),
+      [1, 2, 3, 4],
+    );
+  });
+
+  it('removes a deleted stream from all files, and keeps the other streams', OPTIONS, async (t) => {
+    const cluster = await startFixed(t);
+    const operator = new Operator(t, cluster);
+    const { run, stop, streams } = await startGateway(t, cluster);
     for (const [name, body] of Object.entries({ kept: 'older', leaked: SECRET }))
       assert((await fetch(`${streams}/${name}`, { method: 'PUT', body })).ok);
-    assert.notDeepEqual(findSecret(cluster.directory('master')), []);
+    await operator.takeOldBackup(/log-/);
 
     assert((await fetch(`${streams}/leaked`, { method: 'DELETE' })).ok);
-    await operator.trim((await connect(t, cluster.urls).health()).length);
+    await trim(operator, (await connect(t, cluster.urls).health()).length);
     await waitFor('the snapshot', () => (run.output + run.errors).includes('streams-compacted'));
-    run.child.kill();
-    await run.ended;
+    await stop();
     const restarted = await startGateway(t, cluster);
-    await operator.run(listBlocks('3.'));
+    assert.equal(await searchNewBackup(operator), '');
+    await replaceEachNode(operator, cluster);
+    await operator.searchNodes();
+    await operator.replaceOldBackup();
 
-    assert.equal(await (await fetch(`${restarted.streams}/kept`)).text(), 'older');
+    for (const gateway of [restarted, await startGateway(t, cluster)]) {
+      assert.equal(await (await fetch(`${gateway.streams}/kept`)).text(), 'older');
+      await gateway.stop();
+    }
+    await operator.assertSecretIsGone();
   });
 });

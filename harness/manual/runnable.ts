@@ -35,8 +35,8 @@ const NOT_RUNNABLE: readonly [RegExp, string][] = [
     'it needs systemd; e2e/systemd/check.ts covers it',
   ],
   [
-    /\bsecret\.txt\b|\(SEQ \+ 1\)|\{DATA_DIR:\?\}/,
-    'it needs a log with a secret; e2e/manual/remove-a-secret.release.ts covers it',
+    /\b(?:secret\.txt|edits\.ndjson)\b|\(SEQ \+ 1\)|\{DATA_DIR:\?\}|^replicated-log restore clean /,
+    'it needs a log with a secret; e2e/manual/remove-a-secret.slow.ts and .release.ts run it',
   ],
   [/acceptLoss/, 'it needs two lost disks; e2e/elections/disks.slow.ts covers it'],
   [/make logs \| .*seq=[789]/, 'it shows the log of one particular run, with timestamps'],
