@@ -20,6 +20,11 @@ export const BACKUP_BUGS: FeatureBugs = {
       replacement: 'edits.get(from + index - 1)',
       guarantee: 'Only the texts of the listed messages change',
     },
+    'backup: the original texts are stored': {
+      text: 'if (parts.length === 0) return frame;',
+      replacement: 'return frame;',
+      guarantee: 'No file or table keeps the secret, and the application keeps its state',
+    },
     'backup: the errors of replaced messages stay': {
       text: 'dropErrors(table, edits)',
       replacement: 'table',
