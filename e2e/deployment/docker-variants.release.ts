@@ -126,6 +126,45 @@ describe('the Docker demo', { skip }, () => {
     assert.equal(await (await fetch(url)).text(), 'Kept');
   });
 
+  it("removes a secret from every volume by the manual's steps, but not after a late append", async (t) => {
+    const { shell, nodes, cwd } = await clone(t);
+    const run = (commands: string) =>
+      shell(`export COMPOSE_FILE=docker-compose.failover.yml READERS=1\n${commands}`);
+    const findStep = (text: string) =>
+      findCommands('backups', 'Restore over the nodes with Compose', text);
+    // grep exits with 1 if it counts 0.
+    const countSecrets = async () =>
+      (await run(`${findStep('secret.txt')}true`)).trim().split('\n');
+    const signal = AbortSignal.timeout(8 * DEADLINE_MS);
+    const client = new ReplicatedLogClient({ nodes, signal });
+    const edits = join(cwd, 'edits.ndjson');
+    const urls = nodes.map((url) => ({ url }));
+    const backUpClean = () => backUp(t, urls, join(cwd, 'clean'), '--replace', edits);
+
+    await run('docker compose up -d --wait');
+    const { seq } = await client.append('password=hunter2', { w: 3 });
+    fs.writeFileSync(join(cwd, 'secret.txt'), 'hunter2\n');
+    fs.writeFileSync(edits, JSON.stringify({ ...(await client.get(seq)), message: 'password=' }));
+    await backUpClean();
+
+    // The first volume passes its check, so only the dry run keeps it from being restored.
+    await run('docker compose stop a');
+    await appendAndRead(nodes, 'Late');
+    await assert.rejects(run(findStep('--dry-run')), /has seq 2 to 2, which the backup lacks/);
+    assert.equal((await run('docker compose ps -q')).trim(), '');
+    assert.deepEqual(await countSecrets(), ['1', '1', '1']);
+
+    await run('rm -r private && docker compose up -d --wait');
+    await backUpClean();
+    await run(findStep('--dry-run'));
+    assert.deepEqual(await countSecrets(), ['0', '0', '0']);
+    const reader = `http://${(await run('docker compose port reader 8083')).trim()}`;
+    for (const url of [...nodes, reader]) {
+      await waitForMessage(url, 'Late');
+      assert.deepEqual(await (await fetch(`${url}/messages`)).json(), ['password=', 'Late']);
+    }
+  });
+
   it('starts the streams gateway with STREAMS=yes', async (t) => {
     const { shell } = await clone(t);
     const printed = await shell(`make up STREAMS=yes STREAMS_PORT=${await freePorts(1)}`);

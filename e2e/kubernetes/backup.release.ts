@@ -4,6 +4,8 @@ import { execFileSync } from 'node:child_process';
 import { describe, it, type TestContext } from 'node:test';
 import { parse, parseAllDocuments } from 'yaml';
 import { waitUntilReady } from '../../harness/backup/busy-application.ts';
+import { backUp } from '../../harness/backup/support.ts';
+import { findCommands } from '../../harness/deploy/kubernetes-manual.ts';
 import {
   containersOf,
   deploy,
@@ -13,7 +15,7 @@ import {
   selects,
   withoutKustomize,
 } from '../../harness/deploy/kustomization.ts';
-import { ROOT, textOf } from '../../harness/manual/pages.ts';
+import { ROOT, readSection, textOf } from '../../harness/manual/pages.ts';
 import { CommandRun } from '../../harness/support/command.ts';
 import { newDirectory } from '../../harness/support/directory.ts';
 import { health, messages, mustAppend } from '../../harness/support/http/client.ts';
@@ -39,16 +41,14 @@ function deployWithBackups(folder: string, edit = (text: string) => text) {
 }
 
 /** Runs the manual's commands with a stub for kubectl. Returns the resources and the log id that they create. */
-function followRestoreSteps() {
-  const [, section = ''] = textOf('docs/operate/backups.md').split(
-    /^### (?:Restore on K|A node w)/m,
-  );
+function followSteps(commands: readonly string[]) {
   const stub = `kubectl() { case "$*" in
     'apply -f -') echo ---; cat;;
     'get cronjob backup '*) echo /backup/1;;
+    'get job/'*) echo Complete;;
     'create configmap restore '*) echo "# $4";;
   esac; }`;
-  const script = [stub, ...(section.match(/^ {8}.*/gm) ?? [])].join('\n');
+  const script = [stub, ...commands].join('\n');
   const output = execFileSync('sh', ['-euc', script], { cwd: ROOT, encoding: 'utf8' });
   const resources: Resource[] = parseAllDocuments(output).map((document) => document.toJS());
   const [, LOG_ID = ''] = /--from-literal=LOG_ID=(\S+)/.exec(output) ?? [];
@@ -74,9 +74,20 @@ describe('backups on Kubernetes', { skip: withoutKustomize }, () => {
   const fixed = deployWithBackups('deploy/kubernetes');
   const withTls = deployWithBackups('deploy/kubernetes', FIXED_MASTER['with disks and TLS']);
   const deployments = [elected, fixed, withTls];
-  const restore = followRestoreSteps();
+  const section = readSection('docs/operate/backups.md', 'Restore on Kubernetes\n');
+  const restore = followSteps(section.match(/^ {8}.*/gm) ?? []);
+  const over = followSteps(
+    ['--replicas=0', 'run_jobs'].map((text) =>
+      findCommands('backups', 'Restore over the nodes on Kubernetes', text),
+    ),
+  );
   const claim = parse(textOf('deploy/kubernetes/backup-claim.yaml'));
-  const resources = [...deployments.map(({ cronJob }) => cronJob), claim, ...restore.resources];
+  const resources = [
+    ...deployments.map(({ cronJob }) => cronJob),
+    claim,
+    ...restore.resources,
+    ...over.resources,
+  ];
 
   it('have manifests that are valid against the Kubernetes schemas', () => checkValues(resources));
 
@@ -147,6 +158,33 @@ describe('backups on Kubernetes', { skip: withoutKustomize }, () => {
       await waitUntilReady(node);
       assert.deepEqual(await messages(node), ['Kept']);
       assert.equal((await health(node)).logId, restore.LOG_ID);
+    }
+  });
+
+  it('check every volume before the first job restores over one', () => {
+    const options = over.jobs.map((job) => containersOf(job)[0].args.at(-1));
+    assert.deepEqual(options, [
+      ...Array(3).fill('--dry-run'),
+      ...Array(3).fill('--log-id=$(LOG_ID)'),
+    ]);
+  });
+
+  it("restore over stopped members with the commands of the manual's jobs", async (t) => {
+    const cluster = await startMembers(t);
+    await mustAppend(await cluster.master(), { message: 'Kept', w: 3 });
+    const backup = newDirectory(t);
+    await backUp(t, cluster.nodes, `${backup}/clean`);
+    await cluster.stop();
+
+    const claims: Record<string, string> = { backup };
+    for (const [index, node] of cluster.nodes.entries())
+      claims[`data-node-${index}`] = node.directory;
+    for (const job of over.jobs) await runJob(t, job, claims, { LOG_ID: over.LOG_ID });
+    await Promise.all(cluster.nodes.map((node) => node.start()));
+    for (const node of cluster.nodes) {
+      await waitUntilReady(node);
+      assert.deepEqual(await messages(node), ['Kept']);
+      assert.equal((await health(node)).logId, over.LOG_ID);
     }
   });
 });

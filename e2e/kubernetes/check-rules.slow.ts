@@ -51,7 +51,7 @@ describe('a backup on Kubernetes', () => {
   it('is waited for before the manual reads its log, which is empty until the pod has started', () => {
     const lines = textOf('docs/operate/backups.md').split('\n');
     const before = lines.filter((_, index) => /kubectl logs .*job\//.test(lines[index + 1] ?? ''));
-    assert.equal(before.length, 3);
+    assert.equal(before.length, 4);
     for (const line of before) assert.match(line, /kubectl wait job/);
   });
 });

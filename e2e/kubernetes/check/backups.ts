@@ -1,21 +1,22 @@
-/** The manual's steps for the CronJob and for a restore. */
+/** The manual's steps for the CronJob, for a restore, and for the removal of a secret. */
 import assert from 'node:assert/strict';
 import { findCommands } from '../../../harness/deploy/kubernetes-manual.ts';
-import { KUSTOMIZATION, type Members } from './members.ts';
+import { KUSTOMIZATION, type Members, PODS } from './members.ts';
 import type { Namespace } from './namespace.ts';
 import type { ScenarioContext } from './scenario.ts';
 
 const ZONE_LABEL = 'topology.kubernetes.io/zone';
 const HOST_LABEL = 'kubernetes.io/hostname';
+const SECRET = 'hunter2-of-the-check';
 const RANGE = /has seq 1 to \d+/;
 
 const findBackupStep = (text: string) => findCommands('backups', 'Back up on Kubernetes', text);
 const findRestoreStep = (text: string) => findCommands('backups', 'Restore on Kubernetes', text);
+const findOverStep = (text: string) =>
+  findCommands('backups', 'Restore over the nodes on Kubernetes', text);
 
-export async function checkBackups(
-  { namespace, image, step }: ScenarioContext,
-  members: Members,
-): Promise<void> {
+export async function checkBackups(context: ScenarioContext, members: Members): Promise<void> {
+  const { namespace, image, step } = context;
   const backUp = async () => {
     const output = await namespace.run(findBackupStep('manual-backup'));
     assert.match(output, RANGE);
@@ -68,10 +69,80 @@ export async function checkBackups(
     assert.match(await namespace.run(findRestoreStep('verify-backup')), /^ok: .* log restored-/m);
   });
 
+  await checkSecretRemoval(context, members, backUp);
+
   await step("back up into a new directory with the CronJob's line for streams", async () => {
     namespace.edit('failover/backup.yaml', /args: \[backup, .*\n.*\n *# /, '');
     await namespace.run('kubectl apply -k deploy/kubernetes/failover');
     assert.match(await backUp(), /^\/backup\/streams\/2\S+-restored-\d+ has /m);
+  });
+}
+
+/** Expects a running writer, and backups in /backup/1 and /backup/2. */
+async function checkSecretRemoval(
+  { namespace, image, step }: ScenarioContext,
+  members: Members,
+  backUp: () => Promise<string>,
+): Promise<void> {
+  const backUpClean = findOverStep('--replace');
+  // An operator's shell keeps the function.
+  const defineSearch = backUpClean.match(/search\(\).*/)?.[0];
+  const search = (target: string) => namespace.try(`${defineSearch}\nsearch ${target}`);
+  const stopAndRestore = async () => {
+    await namespace.run(findOverStep('--replicas=0'));
+    return namespace.try(findOverStep('run_jobs'));
+  };
+
+  await step('replace a secret in a backup on the claim, under load', async () => {
+    await namespace.run('cat > secret.txt', `${SECRET}\n`);
+    const [{ seq }] = await members.command('node-0', `append password=${SECRET} --w 3`);
+    await backUp();
+    await namespace.run(findOverStep('idle-patch.yaml'));
+    assert.equal((await namespace.get('cronjob/backup')).spec.suspend, true);
+    assert.equal((await namespace.get('job/clean')).spec.activeDeadlineSeconds, undefined);
+    for (const target of ['node-1 /data', 'job/clean /backup'])
+      assert.match((await search(target)).output, new RegExp(`/log-.*: seq ${seq}$`, 'm'));
+    await namespace.run(`edited=$(sed 's/${SECRET}/removed/' edits.ndjson)
+      printf '%s\\n' "$edited" > edits.ndjson`);
+    assert.match(await namespace.run(backUpClean), RANGE);
+    await members.stopWriter();
+    assert.match(await namespace.run(backUpClean), RANGE);
+  });
+
+  await step('restore over no volume after an append that the backup lacks', async () => {
+    namespace.edit('restore/over.yaml', 'image: replicated-log', `image: ${image}`);
+    await members.command('node-0', 'append Late --w 3');
+    const { code, output } = await stopAndRestore();
+    assert.notEqual(code, 0);
+    assert.match(output, /which the backup lacks/);
+    assert.doesNotMatch(await namespace.run('kubectl get jobs -o name'), /restore-node/);
+    await namespace.run(findOverStep('--replicas=3'));
+    await members.waitUntilRolledOut();
+  });
+
+  await step('complete that backup, and restore it over the volumes', async () => {
+    await namespace.run(backUpClean);
+    const { code, output, errors } = await stopAndRestore();
+    assert.equal(code, 0, output + errors);
+    const logIds = output.match(/(?<=log id is now )restored-\d+/g);
+    assert.deepEqual([logIds?.length, new Set(logIds).size], [3, 1], output);
+    namespace.edit('failover/backup.yaml', '/backup/2]', '/backup/3]');
+    await namespace.run(`${defineSearch}\n${findOverStep('kubectl apply -k')}`);
+    for (const pod of PODS) {
+      const entries = await members.command(pod, 'read --nodes 8080');
+      const messages = entries.map(({ message }) => message);
+      assert.ok(messages.includes('password=removed') && messages.includes('Late'), pod);
+    }
+    await members.startWriter();
+    return members.assertNothingLost();
+  });
+
+  await step('delete the backups that have the secret', async () => {
+    await backUp();
+    const remove = findOverStep('rmSync').replace('/backup/1', '/backup/1 /backup/2');
+    await namespace.run(`${defineSearch}\n${remove}`);
+    assert.equal(await namespace.succeeds('kubectl get job clean'), false);
+    assert.match(await namespace.run(findRestoreStep('verify-backup')), /^ok: /m);
   });
 }
 
