@@ -138,7 +138,7 @@ describe('restore', () => {
     await assertFails(75, /in use/, source, path);
     await assertFails(75, /in use/, backup, path, source);
     await master.stop();
-    await assertFails(1, /is not empty/, backup, path, source);
+    await assertFails(1, /is not empty.*--over/, backup, path, source);
     await assertFails(1, /own log id/, backup, path, '--log-id', logId);
     await assertFails(1, /same directory/, backup, path, `${path}/`);
     await assertFails(1, /is inside/, backup, join(backup, 'inner'));

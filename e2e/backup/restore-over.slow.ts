@@ -104,8 +104,9 @@ describe('restore --over', { concurrency: 2 }, () => {
   it('rejects what is not the directory of a node with that log', async (t) => {
     const { path, lagging, backup } = await stopSource(t);
     const other = newBackupPath(t);
-    await restoreInProcess(backup, [other]);
-    await assertRejected(t, /has the log restored-.*, but the backup is of/, backup, path, other);
+    const { logId } = await restoreInProcess(backup, [other]);
+    const reason = new RegExp(`has the log ${logId}, but .* omit it, .* with --log-id ${logId}`);
+    await assertRejected(t, reason, backup, path, other);
     await assertRejected(t, /is missing or empty/, backup, path, newBackupPath(t));
     await assertRejected(t, /is a backup/, backup, path, copyOf(t, backup));
     const waiting = newDirectory(t);
@@ -252,7 +253,7 @@ describe('restore --over', { concurrency: 2 }, () => {
     await waitFor('the report', () => master.process.events('log-mismatch').length > 0);
     const { status, body } = await request(`${master.url}/readyz`);
     assert.equal(status, 503);
-    assert.match(body.detail, new RegExp(`restore the others with --log-id ${logId}`));
+    assert.match(body.detail, new RegExp(`restore the others with --over --log-id ${logId}`));
     const { code, output } = await runCommand(t, cluster.nodes, ['health']).ended;
     assert.match(output, /log-mismatch/);
     assert.notEqual(code, 0);

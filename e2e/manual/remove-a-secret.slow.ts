@@ -318,7 +318,12 @@ describe(PAGE, { skip: skipWithoutPostgres, concurrency: 2 }, () => {
     await operator.startNodes();
     await operator.searchNodes();
 
-    // Here the read model has kept running.
+    // Here the read model has kept running, and a relay has sent the old text again.
+    const stopRelay = new AbortController();
+    const relaying = shop.outbox.relay({ signal: stopRelay.signal, onError() {} });
+    await waitFor('the failed row', async () => (await shop.outbox.status()).failed === 1);
+    stopRelay.abort();
+    await relaying;
     await assert.rejects(shop.caughtUp(), { reason: 'log-replaced' });
     await runSql();
     await shop.caughtUp();

@@ -2,6 +2,7 @@
  * Decides whether `restore --over` may delete the files of a node. Every acknowledged message is in the
  * directory of some node, so a restore that passes this check for all of them loses none.
  */
+import { RESTORED_PREFIX } from '../protocol/cluster/log-id.ts';
 import { ballotsCompatible } from '../server/core/ballot.ts';
 import { type EpochStart, findEpochStart } from '../server/core/log/epochs.ts';
 import { findBackupEnd } from '../server/replication/backup-rules.ts';
@@ -46,8 +47,12 @@ export function assertCovered(path: string, backup: BackupLog): void {
 
   const { logId, log } = readNewestSegment(directory);
   if (logId === null) throw reject(`has no log; ${NEEDS_NODE}`);
-  if (logId !== backup.logId)
-    throw reject(`has the log ${logId}, but the backup is of the log ${backup.logId}`);
+  if (logId !== backup.logId) {
+    const advice = logId.startsWith(RESTORED_PREFIX)
+      ? `. If it is already restored from this backup, omit it, and restore any other nodes with --log-id ${logId}`
+      : '';
+    throw reject(`has the log ${logId}, but the backup is of the log ${backup.logId}${advice}`);
+  }
   const end = findBackupEnd(logId, log);
   if (end.length > backup.length)
     throw reject(

@@ -56,7 +56,7 @@ export function assertEmpty(path: string): void {
   const other = names.find((name) => !(isUnfinished && isNodeFile(name)));
   if (other === undefined) return;
   throw new BackupRejection(
-    `${path} is not empty: it contains ${other}; restore into a new or empty directory`,
+    `${path} is not empty: it contains ${other}; restore into a new or empty directory. To replace the log of a stopped node without losing a message, pass --over`,
   );
 }
 

@@ -75,7 +75,7 @@ export class LogMismatch {
   #report(logId: string, clusterLogId: string): void {
     const isNew = this.reason === null;
     const cause = logId.startsWith(RESTORED_PREFIX)
-      ? `as after a restore of only some nodes, or with another --log-id. If this node's log is the right one, restore the others with --log-id ${logId}`
+      ? `as after a restore of only some nodes, or with another --log-id. If this node's log is the right one, restore the others with --over --log-id ${logId}`
       : 'as after a restore without this node or with another --log-id';
     const reason = `${LOG_MISMATCH}this node has the log ${logId}, but the cluster has a different log, ${clusterLogId}, ${cause}. ${ADVICE}`;
     this.reason = reason;

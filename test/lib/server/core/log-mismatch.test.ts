@@ -40,7 +40,7 @@ describe('A node that a master of a different log polls', () => {
     assert.doesNotMatch(String(plain), /restore the others/);
     assert.match(
       String(restored),
-      /restore the others with --log-id restored-1\. .*start it empty/,
+      /restore the others with --over --log-id restored-1\. .*start it empty/,
     );
   });
 
