@@ -120,12 +120,16 @@ function findProblem(edit: Entry, stored: Entry | null): string | null {
     return 'is a message of a streams gateway, which cannot be edited; see docs/operate/remove-a-secret.md#streams';
   if (Buffer.byteLength(edit.message) > Math.max(TEXT_BYTES_MAX, Buffer.byteLength(stored.message)))
     return 'would be larger than 1 MiB, and than its old text';
-  const before = parseJson(stored.message);
-  if (typeof before !== 'object' || before === null) return null;
-  const after = parseJson(edit.message);
-  if (typeof after !== 'object' || after === null)
-    return 'is JSON in the log, and must stay JSON; replace only the values in it';
+  const before = parseStructure(stored.message);
+  if (!before) return null;
+  const after = parseStructure(edit.message);
+  if (!after) return 'is JSON in the log, and must stay JSON; replace only the values in it';
   return isDeepStrictEqual(before.type, after.type) ? null : 'must keep the type in its JSON';
+}
+
+/** Parses a JSON object or array. Checks the first character first, because a failed parse is slow. */
+function parseStructure(text: string): ReturnType<typeof parseJson> {
+  return /^\s*[[{]/.test(text) ? parseJson(text) : undefined;
 }
 
 function reject(file: string, reason: string): CommandError {
