@@ -28,8 +28,10 @@ it('exits with 75 while the node runs, with 0 after a kill, and with 65 after da
   assert.deepEqual(await verify(t, path), [75, '', `replicated-log: ${path}: ${inUse}\n`]);
 
   await kill(master);
-  const summary = `ok: seq 1 to 3, 1 segment, 0 consumers, log ${logId}, last message at ${time}\n`;
+  const summary = `ok: seq 1 to 3, 1 segment, 0 consumers, log ${logId}\n`;
   assert.deepEqual(await verify(t, path), [0, summary, '']);
+  const withTime = summary.replace('\n', `, last message at ${time}\n`);
+  assert.deepEqual(await verify(t, path, '--show-time'), [0, withTime, '']);
   const [file] = logFiles(path) as [string];
   fs.appendFileSync(join(path, file), '{"seq":4');
   const torn = 'the last 8 bytes are an incomplete write, which a node drops';

@@ -23,7 +23,7 @@ spec:
           image: replicated-log
           imagePullPolicy: IfNotPresent
           terminationMessagePolicy: FallbackToLogsOnError
-          args: [verify, "BACKUP_DIR"]
+          args: [verify, "BACKUP_DIR", --show-time]
           volumeMounts: [{ name: backup, mountPath: /backup }]
           securityContext:
             allowPrivilegeEscalation: false

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { EXIT_DAMAGED, EXIT_IO } from '../../server/storage/disk.ts';
 import type { Verified } from '../../server/storage/verify/verify.ts';
-import type { Command } from '../command.ts';
+import type { Call, Command } from '../command.ts';
 import { CommandError, EXIT, note, UsageError } from '../errors.ts';
 import { formatCount, printResult, StatusLine } from '../output.ts';
 
@@ -10,7 +10,7 @@ export const verify: Command = {
   name: 'verify',
   summary: "check a backup, or a stopped node's DATA_DIR",
   operands: 'DIR',
-  options: {},
+  options: { 'show-time': { value: null, help: 'also print the time of the last message' } },
   notes: `Checks every checksum, and that no segment is missing. Needs no node, and changes nothing.
 Exits with 0 if DIR is intact, 65 if a file is damaged or missing or DIR has no log, 66 if DIR is no directory, 74 if a file cannot be read, and 75 if DIR is in use.`,
 
@@ -26,7 +26,7 @@ Exits with 0 if DIR is intact, 65 if a file is damaged or missing or DIR has no 
       for (const { file, reason } of [...damaged, ...unreadable])
         note(`${join(path, file)}: ${reason}`);
     }
-    const summary = ok ? formatLog(verified) : formatFailure(verified);
+    const summary = ok ? formatLog(verified, call) : formatFailure(verified);
     await printResult(call, verified, summary);
     if (ok) return EXIT.done;
     const exitCode = damaged.length > 0 ? EXIT_DAMAGED : EXIT_IO;
@@ -48,13 +48,15 @@ async function verifyWithProgress(path: string): Promise<Verified> {
   }
 }
 
-function formatLog({ logId, start, length, lastTime, segments, consumers }: Verified): string {
+/** By default the line ends with the log id, which the backup script for streams reads from there. */
+function formatLog(verified: Verified, call: Call): string {
+  const { logId, start, length, lastTime, segments, consumers } = verified;
   const range =
     (start as number) > (length as number)
       ? `no messages, next seq ${start}`
       : `seq ${start} to ${length}`;
   const counts = `${formatCount(segments, 'segment')}, ${formatCount(consumers?.length ?? 0, 'consumer')}`;
-  const time = lastTime === null ? '' : `, last message at ${lastTime}`;
+  const time = call.has('show-time') && lastTime !== null ? `, last message at ${lastTime}` : '';
   return `ok: ${range}, ${counts}, log ${logId}${time}`;
 }
 
