@@ -97,7 +97,8 @@ async function runExample(example: Example, shell: InteractiveShell, checkout: D
     if (/\bmake up\b/.test(command)) await shell.run(STOP_DEMO);
     const inBackground = `${command.replace(/ &$/, '')} &\nstarted="$started "$!`;
     const status = await shell.run(runsUntilStopped(command) ? inBackground : command);
-    assert(status === 0 || READ_ONLY_COMMAND.test(command), `${command}\nexits with ${status}`);
+    const failure = `${command}\nexits with ${status}\n${shell.lines.join('\n')}`;
+    assert(status === 0 || READ_ONLY_COMMAND.test(command), failure);
     if (/^post .* &$/.test(command)) await checkout.untilAppendWaits();
     // An interactive shell drops a SIGTERM that arrives before its job has started.
     if (/^replicated-log streams .*--port /.test(command)) await checkout.untilGatewayIsReady();
