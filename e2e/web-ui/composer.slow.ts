@@ -41,14 +41,12 @@ describe('the append form', { skip }, () => {
       await page.keyboard.type('two');
       await page.keyboard.press('Enter');
       await appended('one\ntwo');
-      // An extra Enter or a double click appends nothing.
+      // An extra Enter, a double click and a later click append nothing.
       await page.keyboard.press('Enter');
-      await page.getByText('To append an empty message, press the button.').waitFor();
       await page.fill('#text', LONG);
       await page.dblclick('#append');
       await appended(LONG);
       await page.click('#append');
-      await appended('');
 
       await page.fill('#text', `it's "$HOME"\n\\`);
       await page.selectOption('#w', 'all');

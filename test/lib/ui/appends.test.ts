@@ -160,7 +160,7 @@ describe('the attempts of an append', () => {
 
   it("end with the user's limit on the wait", async () => {
     const { append, requests } = await openWith([NO_MASTER]);
-    await assert.rejects(append(['x'], 'all', 0), /no-master/);
+    await assert.rejects(append(['x'], 'all', 0), /no master/);
     assert.equal(requests.length, 1);
   });
 

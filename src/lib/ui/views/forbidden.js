@@ -13,6 +13,8 @@ import { byId, setData, setNote, smallButton } from './dom.js';
 
 /** How often a shown failure is compared with the current state, in ms. */
 const FAILURE_CHECK_MS = 200;
+/** The time to read a rejection, in ms. The end of an outage does not remove it sooner. */
+const REJECTION_SHOWN_MS_MIN = 5000;
 
 /** For each shown failure, the function that removes it if it is out of date. @type {Set<() => void>} */
 const failureChecks = new Set();
@@ -73,8 +75,8 @@ export async function reportOutcome(note, what, write, isInEffect) {
 }
 
 /**
- * Shows a failure until the note changes, the write is seen to be in effect, or the cause of a
- * rejection has ended.
+ * Shows a failure until the note changes. An unknown outcome also ends when the write is seen to be
+ * in effect. A rejection has no effect, so it ends only with its cause.
  * @param {HTMLElement} note @param {string} text @param {WriteFailure} failure
  * @param {() => boolean} [isInEffect]
  */
@@ -83,9 +85,10 @@ export function showWriteFailure(note, text, { status, error }, isInEffect = () 
   setData(note, 'kind', status === 'rejected' ? 'bad' : 'warn');
   note.replaceChildren(shown);
   offerOtherToken(note, error);
-  const hasCauseEnded = status === 'rejected' ? watchCause(error) : () => false;
+  note.scrollIntoView({ block: 'nearest' });
+  const isOutdated = status === 'rejected' ? watchCause(error) : isInEffect;
   const check = () => {
-    if (shown.isConnected && (isInEffect() || hasCauseEnded())) setNote(note, '');
+    if (shown.isConnected && isOutdated()) setNote(note, '');
     if (shown.isConnected) return;
     clearInterval(timer);
     failureChecks.delete(check);
@@ -99,11 +102,14 @@ function watchCause(error) {
   const status = error instanceof ResponseError ? error.status : 0;
   const tokensBefore = acceptedTokens;
   if (status === 401 || status === 403) return () => acceptedTokens > tokensBefore;
+  // A secondary of a fixed master responds with 405.
+  if (status < 500 && status !== 405) return () => false;
+  const readAt = performance.now() + REJECTION_SHOWN_MS_MIN;
   const acceptsWrites = () => (isMaster() ? isWritable() : reachesMaster());
   // The health report of an outage may arrive after the rejection.
   let hasSeenOutage = !acceptsWrites();
   return () => {
     hasSeenOutage ||= !acceptsWrites();
-    return status >= 500 && hasSeenOutage && acceptsWrites();
+    return hasSeenOutage && acceptsWrites() && performance.now() >= readAt;
   };
 }

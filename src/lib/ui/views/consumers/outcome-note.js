@@ -2,10 +2,7 @@
 
 import { setText } from '../dom.js';
 
-/**
- * Some changes, such as a reset by others or the end of a rejection's cause, do not show in a status.
- * So a known outcome is shown at most this long, in ms.
- */
+/** Some changes, such as a reset by others, do not show in a status. So a success is shown at most this long, in ms. */
 const OUTCOME_SHOWN_MS = 15_000;
 
 export class OutcomeNote {
@@ -27,11 +24,11 @@ export class OutcomeNote {
     this.#shown = { state, atMs: performance.now() };
   }
 
-  /** An unknown outcome stays: `reportOutcome` removes it once the state shows. @param {unknown} state the current state */
+  /** Removes only a success: `showWriteFailure` decides when a failure ends. @param {unknown} state the current state */
   clearIfOutdated(state) {
-    const { kind } = this.root.dataset;
-    if (this.#shown === null || kind === 'warn') return;
+    const isFailure = Boolean(this.root.dataset.kind);
+    if (this.#shown === null || isFailure) return;
     const isOld = performance.now() - this.#shown.atMs > OUTCOME_SHOWN_MS;
-    if (isOld || (kind !== 'bad' && state !== this.#shown.state)) this.clear();
+    if (isOld || state !== this.#shown.state) this.clear();
   }
 }

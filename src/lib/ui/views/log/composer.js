@@ -42,15 +42,7 @@ export function startComposer() {
     const isNewLine = event.shiftKey || event.isComposing || hasNoShift.matches;
     if (event.key !== 'Enter' || (isNewLine && !event.ctrlKey && !event.metaKey)) return;
     event.preventDefault();
-    // A second Enter must not append an empty message after the first.
-    if (text.value === '') showFormNote('good', 'To append an empty message, press the button.');
-    else if (!event.repeat) submitForm();
-  });
-  inputById('tags').addEventListener('keydown', (event) => {
-    if (event.key !== 'Enter' || event.isComposing || text.value !== '') return;
-    // The user has typed the tags first, and does not mean to append an empty message.
-    event.preventDefault();
-    text.focus();
+    if (!event.repeat) byId('append').click();
   });
   inputById('expected').addEventListener('change', expectLength);
   byId('composer').addEventListener('input', () => {
@@ -128,13 +120,14 @@ function showForm() {
 
 async function submitForm() {
   const { text, tags, count, w, wait } = formValues();
+  const input = inputById('text');
+  input.focus();
+  if (text === '') return;
   if (text.length * count > SENT_LENGTH_MAX) {
     showFormNote('bad', 'Nothing was appended. The request is too large for a node.');
     return;
   }
-  const input = inputById('text');
   input.value = '';
-  input.focus();
   followEnd(tags);
   showFormNote('good', '');
   showForm();
