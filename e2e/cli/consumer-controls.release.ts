@@ -56,6 +56,19 @@ describe('the controls of a consumer in the command', { concurrency: 2 }, () => 
     assert.deepEqual([name, paused], ['jobs', false]);
   });
 
+  it('reports that messages are trimmed if --since selects the start of the log', async (t) => {
+    const { client, output } = await start(t, ['a', 'b', 'c']);
+    await client.createConsumer('jobs', { from: 'end' });
+    const trimmed = /\nmessages before seq 3 are trimmed, and some may be from after that time\n/;
+    assert.doesNotMatch(await output('replay jobs --since 1h --dry-run'), /trimmed/);
+    await client.trim(3);
+    assert.doesNotMatch(await output('replay jobs --since 0s --dry-run'), /trimmed/);
+    for (const action of ['replay', 'reset']) {
+      for (const flags of ['--since 1h --dry-run', '--since 1h'])
+        assert.match(await output(`${action} jobs ${flags}`), trimmed);
+    }
+  });
+
   it('resets to a seq, the end or a time, and changes nothing in a dry run', async (t) => {
     const { client, run, output } = await start(t, ['a', 'b', 'c']);
     await client.createConsumer('jobs', {});

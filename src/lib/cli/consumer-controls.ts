@@ -108,7 +108,8 @@ function describeMatches(filter: TagFilter | null): string {
   return describeSorted(filter && copyFilter(filter));
 }
 
-export async function replay({ call, client, name }: ActionCall): Promise<void> {
+export async function replay(action: ActionCall): Promise<void> {
+  const { call, client, name } = action;
   call.requireAtMostOne('key', 'new-keys');
   const position = pickTarget(call, call.seqOr('from', 'start'));
   if (position === null)
@@ -120,11 +121,8 @@ export async function replay({ call, client, name }: ActionCall): Promise<void> 
     note(`--since is ${describeTime(target.since)}`);
   if (call.has('dry-run')) {
     const preview = await client.previewConsumerReplay(name, target);
-    return printResult(
-      call,
-      { name, ...preview },
-      `would replay ${subject}${formatReplay(preview)}`,
-    );
+    const text = `would replay ${subject}${formatReplay(preview)}`;
+    return printResult(call, { name, ...preview }, text + (await describeTrim(action, preview)));
   }
   const preview = await tryPreview((signal) =>
     client.previewConsumerReplay(name, { ...target, signal }),
@@ -132,10 +130,12 @@ export async function replay({ call, client, name }: ActionCall): Promise<void> 
   const newKeys = call.has('new-keys') || undefined;
   const info = await client.replayConsumer(name, { ...target, newKeys });
   const text = `replaying ${subject}${preview === null ? '' : formatReplay(preview)}`;
-  await printResult(call, { ...info, preview }, `${text}\n${formatBacklog(info)}`);
+  const trim = await describeTrim(action, preview);
+  await printResult(call, { ...info, preview }, `${text}${trim}\n${formatBacklog(info)}`);
 }
 
-export async function reset({ call, client, name }: ActionCall): Promise<void> {
+export async function reset(action: ActionCall): Promise<void> {
+  const { call, client, name } = action;
   call.rejectFuture('since', 'to skip all messages, pass --from end');
   const target = pickTarget(call, call.seqOr('from', 'start', 'end'));
   if (target === null)
@@ -145,7 +145,7 @@ export async function reset({ call, client, name }: ActionCall): Promise<void> {
     const preview = await client.previewConsumerReset(name, target);
     describeReset(call, name, since, preview).print();
     const text = `a reset would move the consumer ${name}${formatReset(preview)}`;
-    return printResult(call, { name, ...preview }, text);
+    return printResult(call, { name, ...preview }, text + (await describeTrim(action, preview)));
   }
   const preview = await tryPreview((signal) =>
     client.previewConsumerReset(name, { ...target, signal }),
@@ -154,7 +154,8 @@ export async function reset({ call, client, name }: ActionCall): Promise<void> {
   const notice = describeReset(call, name, since, preview);
   const info = await notice.apply(() => client.resetConsumer(name, { ...target, newKeys }));
   const text = `reset the consumer ${name}${preview === null ? '' : formatReset(preview)}`;
-  await printResult(call, { ...info, preview }, `${text}\n${formatBacklog(info)}`);
+  const trim = await describeTrim(action, preview);
+  await printResult(call, { ...info, preview }, `${text}${trim}\n${formatBacklog(info)}`);
 }
 
 function describeReset(call: Call, name: string, since: Date | null, preview: ResetPreview | null) {
@@ -166,6 +167,14 @@ function describeReset(call: Call, name: string, since: Date | null, preview: Re
       `a reset drops the unfinished messages before that time; to keep them, use consumers replay ${name} instead`,
     );
   return notice;
+}
+
+/** An extra line if `--since` has selected the start of a trimmed log. No node knows the times of trimmed messages. */
+async function describeTrim({ call, client }: ActionCall, preview: ReplayPreview | null) {
+  if (preview === null || !call.has('since') || call.isJson) return '';
+  const log = await tryPreview((signal) => client.read({ last: 0, signal }));
+  if (log === null || log.start === 1 || preview.from > log.start) return '';
+  return `\nmessages before seq ${log.start} are trimmed, and some may be from after that time`;
 }
 
 /**

@@ -233,14 +233,18 @@ export async function searchLog(term, signal, onProgress) {
 }
 
 /**
- * The seq of the first message at or after a time; null if there is none.
- * @param {string} time in a format that `since` accepts @returns {Promise<number | null>}
+ * The seq of the first retained message at or after a time, or null, and whether no retained message
+ * is older, although some are trimmed.
+ * @param {string} time in a format that `since` accepts
+ * @returns {Promise<{seq: number | null, isAfterTrim: boolean}>}
  */
 export async function seqSince(time) {
   /** @type {number | null} */
   let found = null;
-  await eachMessage(`since=${encodeURIComponent(time)}&limit=1`, ({ seq }) => {
+  const headers = await eachMessage(`since=${encodeURIComponent(time)}&limit=1`, ({ seq }) => {
     found = seq;
   });
-  return found;
+  const start = Number(headers.get('log-start'));
+  const position = found ?? Number(headers.get('log-length')) + 1;
+  return { seq: found, isAfterTrim: start > 1 && position <= start };
 }

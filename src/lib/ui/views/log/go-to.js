@@ -31,8 +31,13 @@ async function findDestination(text) {
   const since = await resolveTypedTime(text);
   if (since === null)
     throw new Error(`The position must be a time, such as ${TIME_EXAMPLES}, or a seq.`);
-  const seq = await seqSince(since.toISOString());
+  const { seq, isAfterTrim } = await seqSince(since.toISOString());
   const instant = `Time used: ${zonedTime.format(since)}.`;
+  if (isAfterTrim) {
+    const trimmed = seq === null ? 'All messages' : `Messages before seq ${number(seq)}`;
+    const note = `${trimmed} are trimmed, and some may be from after that time. ${instant}`;
+    return seq === null ? { note } : { seq, note };
+  }
   if (seq === null) return { note: `No messages since ${text}. ${instant}` };
   return { seq, note: `Seq ${number(seq)} is the first message since ${text}. ${instant}` };
 }
