@@ -25,6 +25,16 @@ async function interceptReads(page: LogPage) {
 }
 
 describe('a search in the web UI', { skip }, () => {
+  browserTest('ignores the spaces around a term, and points to the filter for a tag', async (t) => {
+    const { master } = await startCluster(t, { count: 0 });
+    await mustAppend(master, { message: '{"customer":"cust-96"}', tags: ['paid'] });
+    const page = await open(t, master, { mode: 'ok' });
+    await page.enter('#search', ' cust-96 ');
+    await page.until('#found', '1 message found.');
+    await page.enter('#search', 'paid');
+    await page.until('#no-rows', 'for a tag, use “Filter by tags”');
+  });
+
   browserTest('reports no matches only once it has finished, as does a filter', async (t) => {
     const { master } = await startCluster(t, { count: 0 });
     await mustAppend(master, { messages: Array(10_000).fill('hay') });

@@ -70,7 +70,8 @@ function searchStatusText({ state, matches, share, problem }) {
 
 /** The text of a table without matches. @param {LogSearch} search */
 export function emptySearchText({ state, isActive }) {
-  if (state === 'finished') return 'No matching messages.';
+  if (state === 'finished')
+    return 'No matching messages. A search reads only their text; for a tag, use “Filter by tags”.';
   return isActive ? 'Searching…' : 'The search did not finish, so the log may have matches.';
 }
 
@@ -100,7 +101,7 @@ export function showPositionNote(text) {
 export function startSearchBar(onProgress) {
   onSearchProgress = onProgress;
   const input = inputById('search');
-  onSubmit('find', () => setSearch(input.value));
+  onSubmit('find', () => setSearch(input.value.trim()));
   input.addEventListener('input', () => {
     if (input.value === '') setSearch('');
   });
