@@ -4,9 +4,17 @@
  * tabs, so slower appends are tracked through `/health` and confirmed with one request.
  */
 
-/** @import { Receipt, WriteConcern } from './responses.d.ts' */
-import { callApi, newKey, ResponseError } from './api.js';
-import { acksFor, hasElections, health, isMaster, mayAppend, nodesFor } from './cluster.js';
+/** @import { Health, Receipt, WriteConcern } from './responses.d.ts' */
+import { callApi, NotSentError, newKey, ResponseError } from './api.js';
+import {
+  acksFor,
+  hasElections,
+  health,
+  isConnected,
+  isMaster,
+  mayAppend,
+  nodesFor,
+} from './cluster.js';
 import { quorumState } from './cluster-state.js';
 import { attemptWrite } from './outcome.js';
 import { recordLatency } from './samples.js';
@@ -38,6 +46,8 @@ const FAILOVER_PROBLEMS = [
 /** How long an append waits for a new master, and the delay between its attempts, in ms. */
 const NEW_MASTER_WAIT_MS = 30_000;
 const RESEND_MS = 200;
+/** How often an append checks whether the earlier ones have their positions, in ms. */
+const QUEUE_CHECK_MS = 20;
 
 /**
  * An append made from this tab.
@@ -48,7 +58,6 @@ const RESEND_MS = 200;
  * @property {WriteConcern} w
  * @property {number | null} expectedLength the required length of the log; null for any
  * @property {number} needed `w` as a number of nodes
- * @property {string | null} logId the log it was appended to
  * @property {number} seq its last seq; 0 unless it is known to be in the log
  * @property {number} epoch the epoch of its entries
  * @property {number} seenEpoch the master's epoch when it was last confirmed
@@ -97,7 +106,6 @@ export async function append(input, waitS) {
     ...input,
     key: newKey(),
     needed: nodesFor(input.w),
-    logId: health?.logId ?? null,
     seq: 0,
     epoch: 0,
     seenEpoch: 0,
@@ -131,9 +139,11 @@ async function send(tracked, waitS) {
   let isInDoubt = tracked.state === 'unknown';
   Object.assign(tracked, { state: 'sent', needed: nodesFor(tracked.w), retryOutcome: '' });
   for (;;) {
-    while (isQueued(tracked) && performance.now() < deadline) await waitForMaster(tracked);
     notifyAppendListeners();
-    const outcome = await attemptWrite(() => postAppend(tracked, waitS));
+    const outcome = await attemptWrite(async () => {
+      await waitForEarlier(tracked, deadline);
+      return postAppend(tracked, waitS);
+    });
     if (outcome.status === 'done') {
       finishSending(tracked, outcome.value.fields);
       return { isDuplicate: outcome.value.isDuplicate };
@@ -141,13 +151,14 @@ async function send(tracked, waitS) {
     const { status, error } = outcome;
     if (status === 'unknown') tracked.problem = describeDoubt(error);
     isInDoubt ||= status === 'unknown';
-    if (isFailover(error) && performance.now() < deadline) await waitForMaster(tracked);
-    else {
+    if (!isFailover(error) || performance.now() >= deadline) {
       // The form may have another text by now, so the append stays in the list.
       if (tracked.awaitsMaster) tracked.problem ||= `not appended. ${error.message}.`;
       finishSending(tracked, { state: isInDoubt ? 'unknown' : 'failed' });
       return status === 'rejected' ? { rejection: error } : {};
     }
+    tracked.awaitsMaster = true;
+    await sleep(RESEND_MS);
   }
 }
 
@@ -158,25 +169,40 @@ function finishSending(tracked, fields) {
   refreshAppends();
 }
 
-/** @param {TrackedAppend} tracked */
-function waitForMaster(tracked) {
-  tracked.awaitsMaster = true;
-  return sleep(RESEND_MS);
+/**
+ * Keeps the typed order: waits until no earlier append can be overtaken. Throws at the deadline.
+ * @param {TrackedAppend} tracked @param {number} deadline
+ */
+async function waitForEarlier(tracked, deadline) {
+  for (;;) {
+    const earlier = trackedAppends.slice(trackedAppends.indexOf(tracked) + 1).find(mayBeOvertaken);
+    if (earlier === undefined) return;
+    // A request in flight has its own timeout.
+    const isInFlight = earlier.state === 'sent' && !earlier.awaitsMaster;
+    if (!isInFlight && (performance.now() >= deadline || quorumState() === 'lost'))
+      throw new NotSentError(409, 'The append before it still waits for a master');
+    tracked.awaitsMaster ||= !isInFlight;
+    await sleep(QUEUE_CHECK_MS);
+  }
 }
 
-/** Whether an earlier append waits for a new master, and must not be overtaken. @param {TrackedAppend} tracked */
-function isQueued(tracked) {
-  const earlier = trackedAppends.slice(trackedAppends.indexOf(tracked) + 1);
-  return earlier.some(({ awaitsMaster, state, isChecking, seenEpoch }) => {
-    const mayBeResent = state === 'waiting' && isChecking && seenEpoch !== health?.epoch;
-    return awaitsMaster || (mayBeResent && hasElections());
-  });
+/**
+ * Whether an append may get a later position than one that is sent now. A new master may lack an
+ * uncommitted append, which is then sent again. Only its own master is sure to keep the order.
+ * @param {TrackedAppend} tracked
+ */
+function mayBeOvertaken({ state, seenEpoch, acked }) {
+  if (state !== 'waiting' || !hasElections()) return state === 'sent';
+  const isCommitted = acked.length >= nodesFor('majority');
+  return seenEpoch !== health?.epoch || !(isCommitted || (isConnected && isMaster()));
 }
 
 /** Whether a new master can be expected, and may accept the append. @param {Error} error */
 function isFailover(error) {
   if (!hasElections() || quorumState() === 'lost') return false;
-  return error instanceof ResponseError && FAILOVER_PROBLEMS.includes(error.problem);
+  // A stopped master sends no response, or its proxy sends a 5xx.
+  if (!(error instanceof ResponseError)) return true;
+  return error.problem === '' ? error.status >= 500 : FAILOVER_PROBLEMS.includes(error.problem);
 }
 
 /** @param {Error} error */
@@ -190,10 +216,9 @@ function describeDoubt(error) {
 /** Sends one request. @param {TrackedAppend} tracked @param {number} waitS */
 async function postAppend(tracked, waitS) {
   const { key, messages, tags, w, expectedLength, startedAt } = tracked;
-  const isOtherOpen = trackedAppends.some(
-    (other) => other !== tracked && other.state === 'sent' && !other.awaitsMaster,
-  );
-  const wait = isOtherOpen ? 0 : waitS;
+  // The next append is not sent until this response has arrived.
+  const isNextQueued = trackedAppends.some((other) => other !== tracked && other.state === 'sent');
+  const wait = isNextQueued ? 0 : waitS;
   const body = appendBody(messages, w, expectedLength, tags);
   const signal = AbortSignal.timeout(wait * 1000 + RESPONSE_TIMEOUT_MS);
   const response = await callApi('/messages', { method: 'POST', body, wait, key, signal });
@@ -207,7 +232,6 @@ async function postAppend(tracked, waitS) {
     seq: seq + messages.length - 1,
     epoch,
     seenEpoch: epoch,
-    logId: health?.logId ?? tracked.logId,
     acked,
     pending,
     tookMs: performance.now() - startedAt,
@@ -247,25 +271,12 @@ export function waitingAppendCount() {
 /** Updates all appends, and sends the requests that are due. */
 export function refreshAppends() {
   // A recovering master does not know its log yet.
-  const isLogKnown = mayAppend() && (health?.logId ?? null) !== null;
-  const withSeq = trackedAppends.filter(({ seq }) => seq > 0).reverse();
-  if (isLogKnown) for (const tracked of withSeq) updateFromHealth(tracked);
+  if (mayAppend() && health !== null && health.logId !== null) {
+    const withSeq = trackedAppends.filter(({ seq }) => seq > 0).reverse();
+    for (const tracked of withSeq) updateFromHealth(tracked, health);
+  }
   pruneFinished();
   notifyAppendListeners();
-}
-
-/**
- * Records that the append is no longer in the log. @param {TrackedAppend} tracked @param {string} problem
- */
-function markLost(tracked, problem) {
-  Object.assign(tracked, {
-    state: 'failed',
-    problem,
-    seq: 0,
-    acked: [],
-    pending: [],
-    retryOutcome: '',
-  });
 }
 
 /** Handles an append that a new master's log lacks. @param {TrackedAppend} tracked */
@@ -277,7 +288,15 @@ function handleTruncation(tracked) {
     state === 'acked' && needed < nodesFor('majority')
       ? `w=${needed} is acknowledged once ${nodes} the message, so a new master may lack it. Use a majority to prevent that.`
       : 'the new master does not have it.';
-  markLost(tracked, `${event}: ${cause}`);
+  const problem = `${event}: ${cause}`;
+  Object.assign(tracked, {
+    state: 'failed',
+    problem,
+    seq: 0,
+    acked: [],
+    pending: [],
+    retryOutcome: '',
+  });
   if (state !== 'waiting' || !hasElections()) return;
   // It was never acknowledged, and its sender still waits.
   tracked.awaitsMaster = true;
@@ -285,26 +304,23 @@ function handleTruncation(tracked) {
 }
 
 /**
- * Updates an append from `/health`, and queries the master if that is not enough. @param
- * {TrackedAppend} tracked
+ * Updates an append from `/health`, and queries the master if that is not enough.
+ * @param {TrackedAppend} tracked @param {Health} now
  */
-function updateFromHealth(tracked) {
-  if (tracked.logId !== health?.logId) {
-    return markLost(tracked, 'its log no longer exists: no node retained it');
-  }
+function updateFromHealth(tracked, now) {
   // The health report may be older than the receipt of an acknowledged append.
-  if (tracked.state !== 'acked' && isMaster() && tracked.seq <= health.length)
+  if (tracked.state !== 'acked' && isMaster() && tracked.seq <= now.length)
     Object.assign(tracked, acksFor(tracked.seq));
   // `majority` and `all` refer to the current membership.
   if (tracked.state !== 'acked') tracked.needed = nodesFor(tracked.w);
   const shouldGiveUp = performance.now() >= tracked.giveUpAt || tracked.needed > nodesFor('all');
   if (tracked.state === 'waiting' && shouldGiveUp) tracked.state = 'given-up';
-  if (tracked.isChecking || health.status === 'recovering') return;
+  if (tracked.isChecking || now.status === 'recovering') return;
   // Only the master knows which nodes have an entry. Other members forward the request to it.
   const mayBeAcked =
     tracked.state === 'waiting' && (!isMaster() || tracked.acked.length >= tracked.needed);
   // A new master may have truncated the entry and written another message at its seq.
-  if (mayBeAcked || tracked.seenEpoch !== health.epoch) checkWithMaster(tracked);
+  if (mayBeAcked || tracked.seenEpoch !== now.epoch) checkWithMaster(tracked);
 }
 
 /** Queries the master whether `w` nodes have acknowledged the append. @param {TrackedAppend} tracked */
@@ -346,8 +362,9 @@ function pruneFinished() {
 
 function notifyAppendListeners() {
   const waiting = trackedAppends.filter(({ state }) => state === 'waiting');
+  const logId = health?.logId ?? null;
   setOwnWaits(
-    waiting.map(({ seq, messages, needed, logId, seenEpoch }) => {
+    waiting.map(({ seq, messages, needed, seenEpoch }) => {
       return { from: seq - messages.length + 1, to: seq, w: needed, logId, epoch: seenEpoch };
     }),
   );
