@@ -88,9 +88,9 @@ describe('appends from the web UI', { skip, concurrency: 2 }, () => {
     await page.compose('unanswered', 'all', 'unknown');
     await page.untilAppend('it may or may not be in the log', 'unknown');
     await startMaster(t, [], { ...FAST, PORT: master.port });
+    await page.until('#new-log', 'This is a new log');
     await page.untilMode('ok');
-    await page.until('#outbox li', /lost.*no longer exists/);
-    await page.locator('th[data-node="s1"]').waitFor({ state: 'detached' });
+    assert.equal(await page.locator('#outbox li, th[data-node="s1"]').count(), 0);
   });
 
   browserTest('work with the keyboard alone, in a logical tab order', async (t) => {

@@ -1,7 +1,7 @@
 /** The web UI shows the cluster as it is, whatever the tab has seen before. */
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { setFaults } from '../../harness/support/http/client.ts';
+import { mustAppend, setFaults } from '../../harness/support/http/client.ts';
 import {
   FAST,
   startCluster,
@@ -12,6 +12,7 @@ import {
 } from '../../harness/support/nodes/local.ts';
 import { freePort } from '../../harness/support/nodes/port.ts';
 import { SHORT_ELECTION_TIMEOUT } from '../../harness/support/nodes/timeouts.ts';
+import { NEVER_MS } from '../../harness/support/time.ts';
 import { browserTest, open, skip } from '../../harness/ui/browser/browser.ts';
 import { PROXY_ERRORS, startFailingProxy } from './failing-proxy.ts';
 
@@ -50,22 +51,23 @@ describe('the state of the cluster in the web UI', { skip, concurrency: 3 }, () 
     await page.untilMode('ok');
   });
 
-  browserTest("links a secondary's web UI to the master's, without false advice", async (t) => {
+  browserTest("lists a secondary's own log, and links to the master's web UI", async (t) => {
     const PORT = await freePort();
-    const settings = { ...FAULTS, STARTED_BY: 'make' };
     const MASTER_URL = `http://127.0.0.1:${PORT}`;
-    const s1 = await startSecondary(t, { ...settings, NODE_ID: 's1', MASTER_URL });
-    const s2 = await startSecondary(t, { ...settings, NODE_ID: 's2' });
-    await startRecovered(t, [s1.port, s2.port], { ...FAST, ...settings, PORT });
-    await setFaults(s2, PARTITION);
-    const page = await open(t, s1, { tolerated: NODE_DOWN });
-    await page.untilStatus(/Node s2 is down.*live from master/s);
-    assert.doesNotMatch(await page.innerText('#history'), /available again|Reconnected/);
-    const panel = await page.openNode('s2');
-    await panel.getByText('The node is down').waitFor();
-    assert.doesNotMatch(await panel.innerText(), /make start|FAULT_INJECTION/);
+    const s1 = await startSecondary(t, { ...FAULTS, NODE_ID: 's1', MASTER_URL });
+    const master = await startRecovered(t, [s1.port], { ...FAST, ...FAULTS, PORT });
+    await mustAppend(master, { message: 'on both' });
+    await setFaults(s1, { delayMs: NEVER_MS });
+    await mustAppend(master, { message: 'delayed', w: 1 });
+    const page = await open(t, s1, { mode: 'secondary' });
+    const hosts = new Set<string>();
+    page.on('request', (sent) => hosts.add(new URL(sent.url()).origin));
+    // The web UI looks for the master once a second.
+    for (let i = 0; i < 3; i += 1) await page.waitForResponse('**/health');
+    assert.deepEqual([...hosts], [s1.url]);
+    assert.deepEqual(await page.locator('#rows .text').allTextContents(), ['on both']);
     await page.click('#mode a:has-text("Open the web UI of the master")');
-    await page.untilCard('s2', /back in .*Bring back$/);
+    await page.untilStates('delayed', 'visible', 'sent');
   });
 
   browserTest('shows a master as taken down before its heartbeats fail', async (t) => {

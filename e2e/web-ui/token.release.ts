@@ -127,7 +127,7 @@ describe('the token in the web UI', { skip, concurrency: 2 }, () => {
     await enterToken(page, TOKENS.API_TOKEN);
     await master.stop('SIGKILL');
     await processes.startRecovered(t, [], { ...TOKENS, PORT: master.port });
-    await page.until('#token-note', 'The token was not sent to node master');
+    await page.until('#new-log', 'This is a new log');
     await enterToken(page, TOKENS.API_TOKEN);
     await page.compose('in the new log', 'all', 'acked');
   });

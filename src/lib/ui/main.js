@@ -34,6 +34,7 @@ import { byId } from './views/dom.js';
 import { startOutbox } from './views/log/appends.js';
 import { startComposer } from './views/log/composer.js';
 import { isRowInView, startTable } from './views/log/table.js';
+import { startNewLogNotice } from './views/new-log.js';
 import { openPanel, startPanel } from './views/panel.js';
 import { startToken } from './views/token.js';
 
@@ -98,6 +99,7 @@ new ResizeObserver(() => {
   document.body.style.setProperty('--top', `${byId('mode').offsetHeight}px`);
 }).observe(byId('mode'));
 guardDoubleClicks();
+startNewLogNotice();
 startToken();
 startPanel();
 startClusterStatus();

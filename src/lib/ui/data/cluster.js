@@ -45,8 +45,6 @@ export const reorderingNodes = new Set();
  * @type {Health['quorum'] | null}
  */
 export let knownQuorum = null;
-/** The last log id that was reported. @type {string | null} */
-let lastLogId = null;
 
 /**
  * The last known state of a node, shown while the endpoint reports nothing about it.
@@ -115,12 +113,6 @@ export function applyHealth(body, from = '') {
   // A different master has different secondaries, and the recorded buffer positions no longer
   // apply.
   if (next.role !== health?.role || next.nodeId !== health.nodeId) bufferedEnds.clear();
-  // A node that restarted without its data has no log id, which does not make it another cluster.
-  if (next.logId !== null && next.logId !== (lastLogId ?? next.logId)) {
-    knownNodes.clear();
-    knownQuorum = null;
-  }
-  lastLogId = next.logId ?? lastLogId;
   if (body.quorum !== undefined || next.members.length > 0) knownQuorum = next.quorum;
   else if (knownQuorum !== null) next.quorum = { ...knownQuorum, available: 0 };
   for (const secondary of listPeers(next)) {

@@ -1,12 +1,13 @@
 /**
  * The endpoint is the node that the web UI sends its requests to. It starts as the node that served
  * the document, moves to the master, and falls back to any live node if the master is unreachable.
+ * The secondary of a fixed master lists no other node, so its web UI always shows its own log.
  */
 
 /** @import { HealthBody } from './responses.d.ts' */
 import { withDefaults } from './cluster.js';
 import { isHealthReport, listedUrls, mayBelongToCluster } from './identity.js';
-import { masterUrl, servingUrl } from './setup.js';
+import { servingUrl } from './setup.js';
 
 /** The timeout of a `/health` probe, in ms. */
 const PROBE_TIMEOUT_MS = 1000;
@@ -40,7 +41,7 @@ export async function probeNode(url, timeoutMs = PROBE_TIMEOUT_MS) {
  * @returns {Promise<{url: string, isMaster: boolean, isPartitioned?: boolean} | null>}
  */
 export async function findEndpoint() {
-  const urls = [...new Set([endpointUrl, servingUrl, masterUrl, ...listedUrls()])].filter(Boolean);
+  const urls = [...new Set([endpointUrl, servingUrl, ...listedUrls()])];
   const bodies = await Promise.all(urls.map((url) => probeNode(url)));
   const alive = urls.flatMap((url, i) => {
     const body = bodies[i];

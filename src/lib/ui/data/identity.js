@@ -6,7 +6,7 @@
  */
 
 /** @import { HealthBody } from './responses.d.ts' */
-import { masterUrl, needsToken, servingUrl, toBrowserUrl } from './setup.js';
+import { needsToken, servingUrl, toBrowserUrl } from './setup.js';
 
 /** The id of a secondary without a `NODE_ID`. Its master may list it under any name. */
 const DEFAULT_NODE_ID = /^secondary-\d+$/;
@@ -23,11 +23,16 @@ const clusterNodeIds = new Set();
 let isFirstConnection = true;
 /** The URL whose last report identified it; empty after a lost connection. */
 export let identifiedUrl = '';
+let reportNewLog = () => {};
 /**
  * Called with the node id when another log or an unknown node has taken over the serving URL.
  * @type {((nodeId: string) => void)[]}
  */
 export const replacementListeners = [];
+/** Resolves when the serving URL has another log than the first. Its reports are ignored. @type {Promise<void>} */
+export const logReplaced = new Promise((resolve) => {
+  reportNewLog = resolve;
+});
 
 /** The URLs of the nodes that this cluster has listed. */
 export function listedUrls() {
@@ -40,13 +45,12 @@ export function isHealthReport(body) {
 }
 
 /** @param {HealthBody} body @param {string} url */
-function hasExpectedId({ nodeId, secondaries }, url) {
+function hasExpectedId({ nodeId }, url) {
   // The serving URL may be a load balancer.
   if (url === servingUrl) return clusterNodeIds.has(nodeId);
   if (nodeId === reportedIds.get(url)) return true;
   const listed = listedIds.get(url);
-  if (listed === undefined)
-    return url === masterUrl && !reportedIds.has(url) && secondaries !== undefined;
+  if (listed === undefined) return false;
   // A secondary that is listed without a name has its `host:port` as its id in the list.
   const isUnnamed = listed.includes(':') || DEFAULT_NODE_ID.test(nodeId);
   return nodeId === listed || (isUnnamed && !clusterNodeIds.has(nodeId));
@@ -75,7 +79,7 @@ export function mayBelongToCluster(body, url) {
 
 /**
  * Records a report of the endpoint; returns false if the web UI must ignore it. The node at the
- * serving URL is always accepted, as it would be after a reload, but it does not inherit the token.
+ * serving URL need not be known, as after a reload, but it does not inherit the token.
  * @param {Partial<HealthBody> | null} body @param {string} url @returns {body is HealthBody}
  */
 export function acceptReport(body, url) {
@@ -87,10 +91,9 @@ export function acceptReport(body, url) {
     if (logId === null) return true;
     for (const listener of replacementListeners) listener(nodeId);
   }
-  if (logId !== clusterLogId) {
-    listedIds.clear();
-    reportedIds.clear();
-    clusterNodeIds.clear();
+  if (clusterLogId !== null && logId !== clusterLogId) {
+    reportNewLog();
+    return false;
   }
   clusterLogId = logId;
   identifiedUrl = url;

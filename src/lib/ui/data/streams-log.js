@@ -4,9 +4,15 @@
  * few others, so its cost does not depend on the size of the log.
  */
 
-import { isAuthorized, tokenListeners } from './api.js';
+import { tokenListeners } from './api.js';
 import { health, isConnected, logStart, onCluster } from './cluster.js';
-import { isDamaged, loadListeners, messageCache, requestRetained } from './message-cache.js';
+import {
+  isDamaged,
+  loadListeners,
+  messageCache,
+  readObstacle,
+  requestRetained,
+} from './message-cache.js';
 import { throttled } from './throttle.js';
 
 /** The prefix of every message of a gateway, in any format version (`streams/commands.ts`). */
@@ -19,50 +25,40 @@ const SAMPLE_TIMEOUT_MS = 10_000;
 /** How often new messages that the table has not loaded are sampled, in ms. */
 const RESAMPLE_INTERVAL_MS = 1000;
 
-/** Whether the current log contains a gateway's message. */
+/** Whether the log contains a gateway's message. */
 export let isStreamsLog = false;
-/** Called when `isStreamsLog` changes. @type {(() => void)[]} */
+/** Called when `isStreamsLog` becomes true. @type {(() => void)[]} */
 export const streamsLogListeners = [];
 
-/**
- * The sampling of one log: the last seq that it covers, and its first pass; null until that starts.
- * @typedef {{logId: string | null, checkedTo: number, firstPass: Promise<void> | null}} Sampling
- */
-
-/** @type {Sampling} */
-let sampling = { logId: null, checkedTo: 0, firstPass: null };
+/** The last seq that the samples cover. */
+let sampledTo = 0;
+/** Null until the log can be read. @type {Promise<void> | null} */
+let firstSampling = null;
 /** Resolves at the first health report, or when the first attempt to get it fails. */
 const firstContact = new Promise((resolve) => onCluster(() => resolve(null)));
 
 export function startStreamsDetection() {
   onCluster(checkLog);
   tokenListeners.push(checkLog);
-  loadListeners.push((text) => {
-    if (GATEWAY_MESSAGE.test(text)) setStreamsLog(true);
-  });
+  loadListeners.push(inspectMessage);
 }
 
 /** Resolves when the log has been sampled once, or cannot be read. Never rejects. */
 export async function untilLogSampled() {
   await firstContact;
-  await sampling.firstPass;
+  await firstSampling;
 }
 
-/** @param {boolean} value */
-function setStreamsLog(value) {
-  if (value === isStreamsLog) return;
-  isStreamsLog = value;
+/** @param {string} text a message, or its first characters */
+function inspectMessage(text) {
+  if (isStreamsLog || !GATEWAY_MESSAGE.test(text)) return;
+  isStreamsLog = true;
   for (const listener of streamsLogListeners) listener();
 }
 
 function checkLog() {
-  const logId = health?.logId ?? null;
-  if (logId === null || !isConnected || !isAuthorized()) return;
-  if (logId !== sampling.logId) {
-    sampling = { logId, checkedTo: 0, firstPass: null };
-    setStreamsLog(false);
-  }
-  if (sampling.firstPass === null) sampling.firstPass = sampleLog(SAMPLE_DISTANCES);
+  if (readObstacle() !== '') return;
+  if (firstSampling === null) firstSampling = sampleLog(SAMPLE_DISTANCES);
   else resampleLog();
 }
 
@@ -73,8 +69,8 @@ const resampleLog = throttled(RESAMPLE_INTERVAL_MS, async () => {
   await untilLogSampled();
   // While the table follows the tail, it loads the new messages anyway.
   const length = health?.length ?? 0;
-  if (sampling.checkedTo > 0 && messageCache.has(length)) sampling.checkedTo = length;
-  else if (sampling.checkedTo > 0) await sampleLog([0]);
+  if (sampledTo > 0 && messageCache.has(length)) sampledTo = length;
+  else if (sampledTo > 0) await sampleLog([0]);
   else if (!isTableComplete(length)) await sampleLog(SAMPLE_DISTANCES);
   isResampling = false;
 });
@@ -90,17 +86,15 @@ function isTableComplete(length) {
  * @param {number[]} distances
  */
 async function sampleLog(distances) {
-  const current = sampling;
-  const [from, to] = [Math.max(logStart(), current.checkedTo + 1), health?.length ?? 0];
+  const [from, to] = [Math.max(logStart(), sampledTo + 1), health?.length ?? 0];
   const seqs = distances.flatMap((distance) => [from + distance, to - distance]);
   try {
     for (const seq of new Set([...seqs, Math.floor((from + to) / 2)])) {
-      if (isStreamsLog || current !== sampling || !isConnected) return;
+      if (isStreamsLog || !isConnected) return;
       if (seq < from || seq > to || isDamaged(seq)) continue;
-      const isGateway = GATEWAY_MESSAGE.test(await prefixOfMessage(seq));
-      if (isGateway && current === sampling) setStreamsLog(true);
+      inspectMessage(await prefixOfMessage(seq));
     }
-    current.checkedTo = to;
+    sampledTo = to;
   } catch {
     // The cluster status reports an unreachable node.
   }

@@ -23,9 +23,8 @@ export function startStreamsWarning(source, overrideLabel, onChange) {
   );
   override.addEventListener('change', onChange);
   streamsLogListeners.push(() => {
-    warning.hidden = !isStreamsLog;
-    override.checked = false;
-    if (isStreamsLog && source === 'composer') announce(STREAMS_WARNING);
+    warning.hidden = false;
+    if (source === 'composer') announce(STREAMS_WARNING);
     onChange();
   });
 }
