@@ -1,8 +1,8 @@
 /**
  * The log as a virtualized table: one row per message, one column per node. Only the rows in view
  * are rendered and all have the same height, so the cost does not depend on the log length. The
- * table follows the tail once it is scrolled to the end. A search or a tag filter limits the rows
- * to its matches; starting one ends the other.
+ * table follows the tail once it is scrolled to the end, and then adds rows only after it has read
+ * their texts. A search or a tag filter limits the rows to its matches; starting one ends the other.
  */
 
 import { isAuthorized, tokenListeners } from '../../data/api.js';
@@ -53,6 +53,8 @@ const ROW_PX = 34;
 const STACKED_ROW_PX = 48;
 /** Tags move below the text if they would take more than this share of the message column. */
 const INLINE_TAGS_SHARE_MAX = 0.3;
+/** If a read takes longer than this, in ms, the table shows new rows without their texts. */
+const TEXT_WAIT_MS = 2000;
 
 /** @type {Map<number, Row>} */
 let rows = new Map();
@@ -64,7 +66,10 @@ const [spaceAbove, spaceBelow] = [0, 1].map(() =>
 let trimmedAnchor = null;
 /** The row that last had the focus. */
 let focusedSeq = 0;
-let isReading = false;
+/** The seq of the last row. It is below the log's length only while the table waits for texts. */
+let lastRowSeq = 0;
+/** `late`: the read has failed, or has exceeded `TEXT_WAIT_MS`. @type {'idle' | 'reading' | 'late'} */
+let readState = 'idle';
 let nextFrame = 0;
 let rowPx = ROW_PX;
 /** The widest tags of any row so far. It never falls, so scrolling does not switch the layout back and forth. */
@@ -135,17 +140,20 @@ function showTable() {
   setText(byId('no-rows'), isEmpty ? emptyTableText() : '');
   if (health === null || byId('log').hidden) return;
   showHeaders(nodeViews());
-  positionRows({ count: rowCount(), rowPx, seqAt, indexOf: findRowIndex }, drawRows);
+  const length = health.length;
+  const canWait = canReadRows() && readState !== 'late' && lastRowSeq >= logStart();
+  lastRowSeq = tableAnchor === null && canWait ? Math.min(lastRowSeq, length) : length;
+  const count = rowCount() - (length - lastRowSeq);
+  positionRows({ count, rowPx, seqAt, indexOf: findRowIndex }, drawRows);
   reportTrimmedAnchor();
   byId('table').ariaRowCount = String(rowCount() + 1);
-  const length = health.length;
   // The column is as wide as the longest seq.
   byId('log').style.setProperty('--seq-length', String(number(length + 1).length));
   setText(byId('next'), health?.status === 'recovering' ? '?' : number(length + 1));
   const isAtEnd = isScrolledToEnd();
   byId('latest').hidden = isAtEnd || activeSearch !== null;
   setText(byId('latest'), `↓ Jump to latest, ${number(length)}`);
-  readRows();
+  readRows(length);
   refreshMatches(isAtEnd);
   if (layOutTags()) showTable();
 }
@@ -178,7 +186,7 @@ function updateTabStop() {
   focusedSeq = findFocusedRow()?.seq ?? focusedSeq;
   const shown = [...rows.values()];
   const last = shown.at(-1);
-  const showsEnd = findRowIndex(last?.seq ?? 0) === rowCount() - 1;
+  const showsEnd = tableAnchor === null || findRowIndex(last?.seq ?? 0) === rowCount() - 1;
   const rowInView =
     showsEnd && !tableAnchor?.isAimed ? last : (rows.get(tableAnchor?.seq ?? 0) ?? shown[0]);
   const tabStop = rows.get(focusedSeq) ?? rowInView;
@@ -204,21 +212,36 @@ function emptyTableText() {
   return 'No messages yet. Type one below: it gets a row here, with a square for each node that stores it.';
 }
 
+function canReadRows() {
+  return listedRows() === null && isConnected && isAuthorized();
+}
+
 /**
- * Loads the missing messages in view, one request at a time. The redraw afterwards loads the next
- * range, or retries this one.
+ * Loads the missing messages in view, or those at the tail if the table follows it, one request at a
+ * time. The redraw afterwards loads the next range, or retries this one.
+ * @param {number} length of the log
  */
-async function readRows() {
-  if (isReading || listedRows() !== null || rows.size === 0 || !isConnected || !isAuthorized())
-    return;
-  const seqs = [...rows.keys()];
-  isReading = true;
-  const needsRedraw = await loadMessages(seqs[0], seqs[seqs.length - 1]).catch(async () => {
+async function readRows(length) {
+  if (readState !== 'idle' || rows.size === 0 || !canReadRows()) return;
+  const last = tableAnchor === null ? length : Math.max(...rows.keys());
+  // The rows of a short log do not fill the view yet.
+  const count = Math.max(rows.size, Math.ceil(byId('scroll').clientHeight / rowPx));
+  const first = Math.max(logStart(), last - count + 1);
+  const stopWaiting = () => {
+    readState = 'late';
+    requestTable();
+  };
+  readState = 'reading';
+  const timer = setTimeout(stopWaiting, TEXT_WAIT_MS);
+  const needsRedraw = await loadMessages(first, last).catch(async () => {
+    stopWaiting();
     await sleep(REREAD_PAUSE_MS);
     return true;
   });
-  isReading = false;
-  if (needsRedraw) requestTable();
+  clearTimeout(timer);
+  readState = 'idle';
+  if (needsRedraw || last > lastRowSeq) requestTable();
+  lastRowSeq = Math.max(lastRowSeq, last);
 }
 
 /** Scrolls a message, or the nearest one, to the middle of the table, and stays there. @param {number} seq */
