@@ -17,7 +17,7 @@ async function openLog(t: TestContext, viewport: typeof PHONE) {
   await mustAppend(master, { messages: range(1, 200).map((n) => `order ${n}.`), tags: ['paid'] });
   const page = await open(t, master, { mode: 'ok', viewport, tolerated: /\/health|\/faults/ });
   await page.row('order 200.').waitFor();
-  return { page, s2 };
+  return { master, page, s2 };
 }
 
 async function measure(page: LogPage, selector: string) {
@@ -78,6 +78,22 @@ describe('the room for rows', { skip, concurrency: 2 }, () => {
       const head = await measure(page, '#message-head');
       return top >= head.bottom && bottom <= (await measure(page, '#scroll')).bottom;
     });
+  });
+
+  browserTest('changes twice within a frame, and the table still follows the tail', async (t) => {
+    const { master, page } = await openLog(t, PHONE);
+    await page.click('#more-open');
+    await untilDiagram(page, 'hidden');
+    await mustAppend(master, { message: 'before' });
+    await page.row('before').waitFor();
+    // The table grows, which lowers its `scrollTop`. The diagram then returns before the next draw.
+    await page.evaluate(`{
+      document.getElementById('more-open').click();
+      document.getElementById('scroll').scrollTop;
+      document.getElementById('cluster-toggle').click();
+    }`);
+    await mustAppend(master, { messages: range(1, 50).map((n) => `after ${n}.`) });
+    await page.row('after 50.').waitFor();
   });
 
   browserTest('is not taken from a diagram that the user is working with', async (t) => {

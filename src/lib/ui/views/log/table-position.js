@@ -30,7 +30,7 @@ export let tableAnchor = null;
 /**
  * The position as last drawn, with the distance of the anchor from the first row. Null if `scrollTop`
  * has no meaning for the current anchor.
- * @type {{scrollTop: number, scale: number, anchorPx: number} | null}
+ * @type {{scrollTop: number, viewPx: number, scale: number, anchorPx: number} | null}
  */
 let drawnPosition = null;
 
@@ -77,6 +77,8 @@ export function isScrolledToEnd() {
 function applyScrolling({ count, rowPx, seqAt, indexOf }, viewPx) {
   const { scrollTop } = byId('scroll');
   if (drawnPosition === null || scrollTop === drawnPosition.scrollTop || count === 0) return;
+  // A view that grows lowers `scrollTop`. If it then shrinks, it is no longer scrolled to the end.
+  if (tableAnchor === null && viewPx !== drawnPosition.viewPx) return;
   if (isScrolledToEnd()) {
     // A lower `scrollTop` at the end means that the view has grown.
     if (scrollTop > drawnPosition.scrollTop) tableAnchor = null;
@@ -121,5 +123,5 @@ export function positionRows(list, draw) {
   const targetPx = tableAnchor === null ? box.scrollHeight : scrolledPx;
   // An assignment interrupts smooth scrolling.
   if (Math.abs(box.scrollTop - targetPx) >= 1) box.scrollTop = targetPx;
-  drawnPosition = { scrollTop: box.scrollTop, scale, anchorPx };
+  drawnPosition = { scrollTop: box.scrollTop, viewPx, scale, anchorPx };
 }
