@@ -105,6 +105,25 @@ describe('the room for rows', { skip, concurrency: 2 }, () => {
   });
 });
 
+describe('the panel of a message', { skip }, () => {
+  browserTest('closes if it covers the rows that one of its buttons shows', async (t) => {
+    const { page } = await openLog(t, LAPTOP);
+    for (const viewport of [LAPTOP, PHONE]) {
+      await page.setViewportSize(viewport);
+      const isBesideTable = viewport === LAPTOP;
+      await page.row('order 200.').locator('.text').click();
+      await page.click('#panel .chip');
+      await page.until('#filter-status', '200 messages with paid');
+      assert.equal(await page.isVisible('#panel'), isBesideTable, 'after a click on a tag');
+      await page.row('order 200.').locator('.text').click();
+      await page.button('Show in context').click();
+      await page.until('#rows tr.aim', 'order 200.');
+      assert.equal(await page.isVisible('#panel'), isBesideTable, 'after "Show in context"');
+      if (isBesideTable) await page.click('#panel-close');
+    }
+  });
+});
+
 describe('"Jump to latest"', { skip }, () => {
   browserTest('lies within the table, whatever the height of the form', async (t) => {
     const { page } = await openLog(t, LAPTOP);

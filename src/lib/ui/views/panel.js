@@ -35,6 +35,11 @@ export function closePanel() {
   if (opener?.isConnected) opener.focus();
 }
 
+/** Closes the panel if it lies over the log, as on a phone. */
+export function uncoverLog() {
+  if (getComputedStyle(byId('panel')).position === 'fixed') closePanel();
+}
+
 export function startPanel() {
   byId('panel-close').addEventListener('click', closePanel);
   byId('panel').addEventListener('keydown', (event) => {

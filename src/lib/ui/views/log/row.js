@@ -12,7 +12,7 @@ import { showConsumerStates } from '../consumers/message-states.js';
 import { element, setAttributes, setData, setText } from '../dom.js';
 import { counted, formatTime, number } from '../format.js';
 import { showExcerpt, showFullText } from '../message-text.js';
-import { openPanel } from '../panel.js';
+import { openPanel, uncoverLog } from '../panel.js';
 import { rowStatus } from './appends.js';
 import { createFilterButtons } from './filter-bar.js';
 
@@ -132,6 +132,7 @@ export async function showMessage(seq, ...actions) {
   const load = async () => {
     const { message, time, tags = [], by } = await (await callApi(`/messages/${seq}`)).json();
     tagList.append(...createFilterButtons(tags, by));
+    for (const button of tagList.children) button.addEventListener('click', uncoverLog);
     showConsumerStates(consumerStates, seq, listFilterTags(tags, by));
     const epoch = messageCache.get(seq)?.epoch?.epoch;
     const at = time === undefined ? '' : ` · ${new Date(time).toLocaleString('en-GB')}`;

@@ -18,6 +18,7 @@ import {
 import { sleep } from '../../data/throttle.js';
 import { byId, element, setChildren, setData, setText, smallButton } from '../dom.js';
 import { number } from '../format.js';
+import { uncoverLog } from '../panel.js';
 import { onFragment, onLogFragment, setFragment } from '../url-fragment.js';
 import { showHeaders } from './column-headers.js';
 import {
@@ -259,6 +260,7 @@ function followTail() {
 
 /** Shows a message among its neighbours in the whole log. @param {number} seq */
 function showInContext(seq) {
+  uncoverLog();
   showAll();
   goToSeq(seq);
 }
