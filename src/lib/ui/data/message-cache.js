@@ -45,20 +45,18 @@ const EVENT_ID = /^id: \d+-[\w-]{8}\.(\d+)\.[^.]*\.(\d+)\./;
 export const messageCache = new Map();
 /** Called with the text of each message that is cached. @type {((text: string) => void)[]} */
 export const loadListeners = [];
-let cachedLogId = '';
 /**
  * Changes whenever cached messages may have been truncated. Messages of an older version are loaded
  * again.
  */
 export let cacheVersion = '';
 
-/** Updates the cache version, and clears the cache if the log id has changed. */
+/** Updates the cache version. A node that has restarted without its data has no log id, and no messages. */
 export function invalidateCache() {
   if (health === null || !isConnected) return;
   const { logId, epoch, discarded, role } = health;
   cacheVersion = JSON.stringify([logId, epoch, discarded, role]);
-  if (cachedLogId !== String(logId)) messageCache.clear();
-  cachedLogId = String(logId);
+  if (logId === null) messageCache.clear();
 }
 
 /** Why the log cannot be read now; empty if it can. */
