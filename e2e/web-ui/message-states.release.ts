@@ -101,7 +101,7 @@ describe("a message's panel", { skip, concurrency: 2 }, () => {
     await openMessage('first');
     await page.until(ROW, /^auditfinished/);
     await page.route(STATUS_URL, rejectWith(503, 'no-master'));
-    await page.until(ROW, /^auditunknownno-master/);
+    await page.until(ROW, /^auditunknownThere is no master/);
     await page.route(STATUS_URL, rejectWith(404, 'not-found', { length: 0 }));
     await page.until(ROW, /^auditunknownnot-found/);
     await page.unroute(STATUS_URL);

@@ -66,7 +66,7 @@ describe('storage in the web UI', { skip, concurrency: 2 }, () => {
       await page.untilMode('ok');
       await page.until('#storage', /Log2(\.\d+)? KiB of 10 KiB/);
       assert.equal(await page.isVisible('#storage-alert'), false);
-      assert.equal(await page.textContent('#composer-note'), '');
+      await page.locator('#composer-note:empty').waitFor({ state: 'attached' });
     },
   );
 

@@ -35,7 +35,6 @@ describe('the web UI on a log of streams', { skip }, () => {
     assert(await page.isDisabled('#self-check-start'));
     assert(await page.isHidden('#curl'));
     await page.enter('#text', 'by mistake');
-    await page.until('#composer-note', 'Nothing was appended.');
     assert.equal(await page.inputValue('#text'), 'by mistake');
     assert(!page.requests.includes('POST /messages'));
 

@@ -18,8 +18,8 @@ async function enterToken(page: LogPage, token: string) {
   await page.locator('#token-form').waitFor({ state: 'hidden' });
 }
 
-/** Starts a program with open CORS that responds to every request with `body`. */
-async function startStranger(t: TestContext, port: number, body: object) {
+/** Starts a program with open CORS that serves `html` at `/`, and responds to every other request with `body`. */
+async function startStranger(t: TestContext, port: number, body: object, html = '') {
   const seen = { probes: 0, withToken: [] as string[] };
   const server = createServer(({ method, url, headers }, res) => {
     if (headers.authorization !== undefined) seen.withToken.push(`${method} ${url}`);
@@ -28,9 +28,11 @@ async function startStranger(t: TestContext, port: number, body: object) {
       'access-control-allow-origin': '*',
       'access-control-allow-headers': headers['access-control-request-headers'] ?? '',
       [MOCKED]: 'true',
+      ...(url === '/' && { 'content-type': 'text/html' }),
     });
     const json = JSON.stringify(body);
-    res.end(headers.accept === 'text/event-stream' ? `data: ${json}\n\n` : json);
+    if (url === '/') res.end(html);
+    else res.end(headers.accept === 'text/event-stream' ? `data: ${json}\n\n` : json);
   });
   t.after(() => server.close().closeAllConnections());
   await once(server.listen(port, '127.0.0.1'), 'listening');
@@ -59,10 +61,12 @@ describe('the token in the web UI', { skip, concurrency: 2 }, () => {
       // First at another address, then at the address that served the web UI.
       const nodes = [s1, master];
       const bodies = await Promise.all(nodes.map(async (node) => bodyOf(await health(node))));
+      const html = await (await fetch(master.url)).text();
       for (const node of nodes) await node.stop('SIGKILL');
       await page.untilMode('no-contact');
       for (const [i, { port }] of nodes.entries()) {
-        const seen = await startStranger(t, port, bodies[i] as object);
+        const seen = await startStranger(t, port, bodies[i] as object, html);
+        if (port === master.port && name.endsWith('another log')) await page.until('#new-log');
         await waitFor('the web UI to find the responder', () => seen.probes >= 3);
         await page.enter('#place', '10m');
         await page.until('#found', /The request was not sent|requires a token/);
