@@ -84,6 +84,24 @@ describe('a failed write in the web UI', { skip, concurrency: 3 }, () => {
     await untilOnScreen(page, OUTCOME);
   });
 
+  browserTest('stays in the list with its text if the next message is being typed', async (t) => {
+    const { master } = await startCluster(t, { count: 0 });
+    const page = await open(t, master, { mode: 'ok', tolerated: /status of 507/ });
+    const typed = Promise.withResolvers<void>();
+    const json = { type: '/problems/log-full', title: 'The log is full' };
+    await page.route('**/messages', async (route) => {
+      await typed.promise;
+      await route.fulfill({ status: 507, headers: { [MOCKED]: 'true' }, json });
+    });
+    for (const text of ['first', 'second']) await page.enter('#text', text);
+    await page.keyboard.type('thi');
+    typed.resolve();
+    await page.until('#outbox li', 'second not appended. The log is full.');
+    await page.keyboard.type('rd');
+    assert.match(await page.innerText('#outbox'), /^first not appended.*second not appended/s);
+    assert.equal(await page.inputValue('#text'), 'third');
+  });
+
   browserTest('is not sent by Enter while the button is disabled', async (t) => {
     const { master, s1, s2 } = await startCluster(t);
     const page = await open(t, master, NODE_DOWN);

@@ -22,8 +22,12 @@ async function open(respond: () => { status: number; body: object }, kind = 'fix
     await turn();
   };
   await reportHealth(1);
-  const append = (messages: string[], w: 'all' | 'majority' | number, waitS: number | null) =>
-    appends.append({ messages, w, expectedLength: null }, waitS);
+  const append = (
+    messages: string[],
+    w: 'all' | 'majority' | number,
+    waitS: number | null,
+    canTakeBack = () => true,
+  ) => appends.append({ messages, w, expectedLength: null }, waitS, canTakeBack);
   const { retryAppend } = appends;
   return { requests, reportHealth, append, retryAppend, tracked: () => appends.trackedAppends };
 }
@@ -145,7 +149,6 @@ describe('the attempts of an append', () => {
       'acked',
     ],
     ['stay unknown if a later one is rejected', [MAYBE_APPENDED, FULL], 'unknown'],
-    ['stay listed if all are rejected during a failover', [NO_MASTER, FULL], 'failed'],
     ['end unknown with JSON that is no receipt', [{ status: 200, body: {} }], 'unknown'],
   ] as const) {
     it(what, async () => {
@@ -157,6 +160,12 @@ describe('the attempts of an append', () => {
       );
     });
   }
+
+  it('stay listed if all are rejected, and the caller cannot take the append back', async () => {
+    const { append, tracked } = await openWith([NO_MASTER, FULL]);
+    await append(['x'], 'all', null, () => false);
+    assert.equal(tracked()[0]?.problem, 'not appended. log-full.');
+  });
 
   it("end with the user's limit on the wait", async () => {
     const { append, requests } = await openWith([NO_MASTER]);

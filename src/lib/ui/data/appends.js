@@ -95,11 +95,12 @@ export function appendBody(messages, w, expectedLength, tags = []) {
 }
 
 /**
- * Appends messages and starts tracking them. Throws if the append is rejected at once.
+ * Appends messages and starts tracking them. Throws if the append is rejected, and the caller can
+ * take it back. Otherwise a failed append stays in the list.
  * @param {Pick<TrackedAppend, 'messages' | 'tags' | 'w' | 'expectedLength'>} input
- * @param {number | null} waitS
+ * @param {number | null} waitS @param {() => boolean} [canTakeBack]
  */
-export async function append(input, waitS) {
+export async function append(input, waitS, canTakeBack = () => true) {
   const startedAt = performance.now();
   /** @type {TrackedAppend} */
   const tracked = {
@@ -122,8 +123,7 @@ export async function append(input, waitS) {
   };
   trackedAppends.unshift(tracked);
   const { rejection } = await send(tracked, Math.min(FIRST_WAIT_S, waitS ?? FIRST_WAIT_S));
-  // It has a problem to show if it has waited for a new master first.
-  if (rejection === undefined || tracked.problem !== '') return tracked;
+  if (rejection === undefined || tracked.state === 'unknown' || !canTakeBack()) return tracked;
   dismissAppend(tracked);
   throw rejection;
 }
@@ -152,8 +152,7 @@ async function send(tracked, waitS) {
     if (status === 'unknown') tracked.problem = describeDoubt(error);
     isInDoubt ||= status === 'unknown';
     if (!isFailover(error) || performance.now() >= deadline) {
-      // The form may have another text by now, so the append stays in the list.
-      if (tracked.awaitsMaster) tracked.problem ||= `not appended. ${error.message}.`;
+      tracked.problem ||= `not appended. ${error.message}.`;
       finishSending(tracked, { state: isInDoubt ? 'unknown' : 'failed' });
       return status === 'rejected' ? { rejection: error } : {};
     }
@@ -180,7 +179,7 @@ async function waitForEarlier(tracked, deadline) {
     // A request in flight has its own timeout.
     const isInFlight = earlier.state === 'sent' && !earlier.awaitsMaster;
     if (!isInFlight && (performance.now() >= deadline || quorumState() === 'lost'))
-      throw new NotSentError(409, 'The append before it still waits for a master');
+      throw new NotSentError(503, 'The append before it still waits for a master');
     tracked.awaitsMaster ||= !isInFlight;
     await sleep(QUEUE_CHECK_MS);
   }

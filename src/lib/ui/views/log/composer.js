@@ -135,9 +135,10 @@ async function submitForm() {
   const outcome = await attemptWrite(async () => {
     await untilLogSampled();
     if (isAppendBlocked('composer')) throw new NotSentError(409, 'See the warning above.');
-    return append(content, wait === '' ? null : Number(wait));
+    // The user may be typing the next message by the time of a rejection.
+    return append(content, wait === '' ? null : Number(wait), () => input.value === '');
   });
-  // `append` throws only a rejection. The list above the form shows an unknown outcome.
+  // `append` throws only a rejection. The list above the form shows every other failure.
   if (outcome.status !== 'done') {
     const { message, status, logLength } = /** @type {ResponseError} */ (outcome.error);
     showWriteFailure(byId('composer-note'), `Nothing was appended. ${message}`, outcome);
