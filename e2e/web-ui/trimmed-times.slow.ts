@@ -28,6 +28,11 @@ describe('a typed time in a trimmed log', { skip, concurrency: 2 }, () => {
     await page.until('#found', 'Messages before seq 3 are trimmed, and some may be from after');
     await page.enter('#place', timeOfLast);
     await page.until('#found', 'Seq 4 is the first message since');
+    await page.enter('#place', '1h');
+    await page.until('#found', 'Messages before seq 3');
+    await client.trim(4);
+    await page.locator('#rows .text', { hasText: 'c' }).waitFor({ state: 'detached' });
+    assert.match(await page.innerText('#found'), /some may be from after/);
     await client.trim(5);
     await page.enter('#place', '1h');
     await page.until('#found', 'All messages are trimmed, and some may be from after');

@@ -174,7 +174,7 @@ async function describeTrim({ call, client }: ActionCall, preview: ReplayPreview
   if (preview === null || !call.has('since') || call.isJson) return '';
   const log = await tryPreview((signal) => client.read({ last: 0, signal }));
   if (log === null || log.start === 1 || preview.from > log.start) return '';
-  return `\nmessages before seq ${log.start} are trimmed, and some may be from after that time`;
+  return `\nmessages before seq ${preview.from} are trimmed, and some may be from after that time`;
 }
 
 /**

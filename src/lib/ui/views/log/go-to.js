@@ -7,7 +7,7 @@ import { inputById, onSubmit } from '../dom.js';
 import { number, TIME_EXAMPLES, zonedTime } from '../format.js';
 import { showResult } from './search-bar.js';
 
-/** The message to scroll to, if there is one, and the note to show. @typedef {{seq?: number, note: string, kind?: 'bad'}} Destination */
+/** The message to scroll to, if there is one, and the note to show. @typedef {{seq?: number, note: string, kind?: 'bad', isAfterTrim?: boolean}} Destination */
 
 /** Counts the submissions, to detect stale results. */
 let goToCount = 0;
@@ -36,7 +36,7 @@ async function findDestination(text) {
   if (isAfterTrim) {
     const trimmed = seq === null ? 'All messages' : `Messages before seq ${number(seq)}`;
     const note = `${trimmed} are trimmed, and some may be from after that time. ${instant}`;
-    return seq === null ? { note } : { seq, note };
+    return seq === null ? { note } : { seq, note, isAfterTrim };
   }
   if (seq === null) return { note: `No messages since ${text}. ${instant}` };
   return { seq, note: `Seq ${number(seq)} is the first message since ${text}. ${instant}` };
@@ -44,7 +44,7 @@ async function findDestination(text) {
 
 /**
  * @param {() => void} showWholeLog ends a search or a filter
- * @param {(seq: number) => void} scrollToSeq scrolls to a message
+ * @param {(seq: number, options: {isTrimReported: boolean}) => void} scrollToSeq scrolls to a message
  */
 export function startGoTo(showWholeLog, scrollToSeq) {
   onSubmit('go', async () => {
@@ -54,12 +54,17 @@ export function startGoTo(showWholeLog, scrollToSeq) {
     const text = inputById('place').value.trim();
     if (text === '') return showResult('');
     /** @type {Destination} */
-    const { seq, note, kind } = await findDestination(text).catch((error) => ({
+    const {
+      seq,
+      note,
+      kind,
+      isAfterTrim = false,
+    } = await findDestination(text).catch((error) => ({
       note: error.message,
       kind: 'bad',
     }));
     if (count !== goToCount) return;
     showResult(note, kind);
-    if (seq !== undefined) scrollToSeq(seq);
+    if (seq !== undefined) scrollToSeq(seq, { isTrimReported: isAfterTrim });
   });
 }

@@ -246,9 +246,10 @@ async function readRows(length) {
 }
 
 /** Scrolls a message, or the nearest one, to the middle of the table, and stays there. @param {number} seq */
-function goToSeq(seq) {
+function goToSeq(seq, { isTrimReported = false } = {}) {
   if (rowCount() === 0) return;
   anchorAt(seqNear(findRowIndex(seq)));
+  if (isTrimReported) trimmedAnchor = tableAnchor;
   showTable();
 }
 
