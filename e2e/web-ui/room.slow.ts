@@ -139,3 +139,19 @@ describe('"Jump to latest"', { skip }, () => {
     }
   });
 });
+
+describe('the cluster status', { skip }, () => {
+  browserTest('keeps its size whatever the length of its figures', async (t) => {
+    const { page } = await openLog(t, LAPTOP);
+    for (const viewport of [LAPTOP, PHONE]) {
+      await page.setViewportSize(viewport);
+      // Within one task, so that no health report replaces the text.
+      const sizes = await page.evaluate(`[1, 5, 20].map((count) => {
+        document.getElementById('facts').textContent = '1 client waiting · '.repeat(count);
+        const { offsetWidth, offsetHeight } = document.getElementById('mode');
+        return offsetWidth + ' by ' + offsetHeight;
+      })`);
+      assert.equal(new Set(sizes as string[]).size, 1, `${sizes} at ${viewport.width} px`);
+    }
+  });
+});
