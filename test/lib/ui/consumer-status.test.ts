@@ -62,7 +62,11 @@ describe('the warning about retention', () => {
   const table: [figures: Figures, expected: RegExp][] = [
     [{ retentionUsed: 0.999 }, /used 99% .* dropped at 100%/],
     [{ retentionUsed: 2 }, /used 200% .* dropped by the next trim/],
-    [{ retentionUsed: 0.57, retentionWaits: true }, /used 57% .* will hold the log/],
+    [
+      { retentionUsed: 0.57, retentionWaits: true },
+      /used 57% .* will hold the log.*RETAIN_MS does not wait/,
+    ],
+    [{ retentionUsed: 1, retentionWaits: true, holdRetention: true }, /appends are rejected\.$/],
   ];
   for (const [figures, expected] of table)
     it(`matches ${expected}`, () => {

@@ -7,7 +7,7 @@ import { logReplaced } from '../data/identity.js';
 import { byId, inputById, smallButton } from './dom.js';
 
 const NEW_LOG_NOTICE =
-  'This is a new log: the nodes were restarted without their data, or restored. This page no longer shows the old log, or the appends to it.';
+  'This is a new log: the nodes have lost their data, or were restored. The old log and its appends are no longer shown.';
 /** The fields whose unsent text outlasts the reload. */
 const DRAFT_FIELDS = ['text', 'tags'];
 

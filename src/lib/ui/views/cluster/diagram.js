@@ -66,8 +66,11 @@ function showDiagram() {
   const items = [...diagramNodes.values()].map(({ item }) => item);
   setText(
     vacancy,
-    hasElections() ? 'No master until an election succeeds' : 'The master is unknown',
+    hasElections()
+      ? 'No master until an election succeeds'
+      : 'This node does not report on its master',
   );
+  setData(vacancy, 'kind', hasElections() ? 'warn' : '');
   setChildren(list, master === undefined ? [...items, vacancyItem] : items);
   setData(list, 'density', others.length > ROOMY_LINKS_MAX ? 'dense' : 'roomy');
   const shape = others.length === 0 ? 'standalone' : 'tree';
