@@ -58,7 +58,9 @@ describe('the actions on a consumer', { skip, concurrency: 3 }, () => {
     }
     for (let i = 0; i < 100; i++) await mustAppend(master, { message: 'small' });
     await fail(100);
-    page.on('request', (sent) => limits.push(/from=121&limit=(\d+)/.exec(sent.url())?.[1] ?? ''));
+    page.on('request', (sent) =>
+      limits.push(/pending\?from=121&limit=(\d+)/.exec(sent.url())?.[1] ?? ''),
+    );
     await page.button('Discard all').click();
     await page.until('dialog[open]', 'Discard 122 dead letters?');
     assert.deepEqual(limits.filter(Boolean), ['8']);
