@@ -21,6 +21,7 @@ const MISTAKES = Object.entries({
   '[None, {"message": secret}]': /return \{"messages": \[\.\.\.\], "tags"/,
   '{"message": secret}': TAGS,
   '{"messages": [secret], "tags": None}': TAGS,
+  '{"message": secret, "tags": [], "unless": {"tags": ["a"]}}': /unless needs exactly one of after/,
   '[{"mail": Future()} for _ in range(5000)]': FUTURE,
   '[0] * 999 + [Future()]': FUTURE,
   '{"rows": [0] * 5000, "mail": Future()}': FUTURE,

@@ -81,6 +81,11 @@ const NOT_RESULTS: readonly Mistake[] = [
   ['messages without tags', () => ({ messages: [SECRET] }), TAGS],
   ['a message whose tags are undefined', () => ({ message: SECRET, tags: undefined }), TAGS],
   ['a message whose tags are null', () => ({ message: SECRET, tags: null }), TAGS],
+  [
+    'a condition without a start',
+    () => ({ message: SECRET, tags: [], unless: { tags: ['a'] } }),
+    /unless needs exactly one of after/,
+  ],
   ['an array of results', () => [null, { message: SECRET }], /return \{ messages, tags \}/],
 ];
 
