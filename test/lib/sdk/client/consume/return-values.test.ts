@@ -81,12 +81,13 @@ const NOT_RESULTS: readonly Mistake[] = [
   ['messages without tags', () => ({ messages: [SECRET] }), TAGS],
   ['a message whose tags are undefined', () => ({ message: SECRET, tags: undefined }), TAGS],
   ['a message whose tags are null', () => ({ message: SECRET, tags: null }), TAGS],
-  [
-    'a condition without a start',
-    () => ({ message: SECRET, tags: [], unless: { tags: ['a'] } }),
-    /unless needs exactly one of after/,
-  ],
   ['an array of results', () => [null, { message: SECRET }], /return \{ messages, tags \}/],
+];
+
+const INVALID_CONDITION: Mistake = [
+  'a condition without a start',
+  () => ({ message: SECRET, tags: [], unless: { tags: ['a'] } }),
+  /unless needs exactly one of after/,
 ];
 
 const EVENTS: readonly Mistake[] = [
@@ -157,7 +158,7 @@ async function settle(t: TestContext, start: Start, handler: () => unknown, opti
 }
 
 for (const [subject, start, mistakes, ignored] of [
-  ['consume', consume, [...UNFINISHED, ...NOT_RESULTS], [...IGNORED, ...EVENTS]],
+  ['consume', consume, [...UNFINISHED, ...NOT_RESULTS, INVALID_CONDITION], [...IGNORED, ...EVENTS]],
   ['work', work, [...UNFINISHED, ...EVENTS, ENCODED], [...IGNORED, ...NOT_RESULTS]],
   [
     'an async handler of work',
