@@ -119,7 +119,7 @@ export const DIFFERENCES: readonly Difference[] = [
     failures: [
       ...failuresOf(
         "docs/reference/cli.md: replicated-log append --tags order:17,paid --unless order:17,paid 'paid 40'",
-        { 'the example': /.*\nexits with 64/ },
+        { 'the example': /.*\nexits with 64\n/ },
       ),
       // It waits for the message of that append.
       ...failuresOf(
