@@ -67,6 +67,24 @@ describe('the outcome of an append in the web UI', { skip, concurrency: 2 }, () 
       await page.locator('#rows [data-state="waiting"]').first().waitFor({ state: 'detached' });
   });
 
+  browserTest('is not shared again by a tab that gets an update while it leaves', async (t) => {
+    const { master, s2 } = await startCluster(t, { master: { FAULT_INJECTION: true } });
+    const sender = await open(t, master, { mode: 'ok' });
+    await setFaults(s2, { delayMs: NEVER_MS });
+    await sender.compose('waits', 'all', 'waiting');
+    const tab = await open(t, master, { sameBrowserAs: sender });
+    await tab.untilAppend('waits', 'waiting');
+    await sender.evaluate("dispatchEvent(new Event('pagehide'))");
+    await tab.compose('passes', 'majority', 'acked');
+    await sender.row('passes').waitFor();
+    await tab.locator('#rows [data-state="waiting"]').waitFor({ state: 'detached' });
+
+    // The browser restores the page from its back/forward cache.
+    await sender.evaluate("dispatchEvent(new Event('pageshow'))");
+    await tab.compose('passes too', 'majority', 'acked');
+    await tab.untilAppend('waits', 'waiting');
+  });
+
   browserTest(
     'stays in sight while it waits, although new messages displace its row',
     async (t) => {

@@ -28,6 +28,8 @@ const waitsOfOtherTabs = new Map();
 /** The open requests of this tab, by URL. @type {Map<string, AbortController>} */
 const openWaits = new Map();
 let broadcastWaits = () => {};
+/** A page runs on for a moment after `pagehide`. It could never withdraw a wait that it shared then. */
+let hasLeft = false;
 
 /** @param {() => void} onChange called when the waits of another tab have changed */
 export function startSharingWaits(onChange) {
@@ -47,11 +49,18 @@ export function startSharingWaits(onChange) {
     onChange();
   };
   channel.postMessage('opened');
-  addEventListener('pagehide', () => setOwnWaits([]));
+  addEventListener('pagehide', () => {
+    setOwnWaits([]);
+    hasLeft = true;
+  });
+  addEventListener('pageshow', () => {
+    hasLeft = false;
+  });
 }
 
 /** @param {Wait[]} waits */
 export function setOwnWaits(waits) {
+  if (hasLeft) return;
   const isChanged = JSON.stringify(waits) !== JSON.stringify(ownWaits);
   ownWaits = waits;
   if (isChanged) broadcastWaits();
