@@ -1,6 +1,7 @@
 /** Error reporting of the CLI: messages on stderr, and exit codes for scripts. */
 
 import { ConflictError, NoAnswerError, ProblemError } from '../../client.ts';
+import { BackupRejection } from '../backup/errors.ts';
 import { isRetryable } from '../sdk/client/errors.ts';
 import { escapeControls, printableJson } from '../server/runtime/logging/printable.ts';
 import { StorageError } from '../server/storage/disk.ts';
@@ -88,6 +89,7 @@ function chooseExitCode(error: unknown): number {
   if (error instanceof CommandError || error instanceof StorageError) return error.exitCode;
   if (error instanceof NoAnswerError) return EXIT.unavailable;
   if (error instanceof ConflictError) return EXIT.conflict;
+  if (error instanceof BackupRejection) return EXIT.rejected;
   if (!(error instanceof ProblemError)) return EXIT.internalError;
   return isRetryable(error) ? EXIT.unavailable : EXIT.rejected;
 }
