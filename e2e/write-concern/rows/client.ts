@@ -14,7 +14,7 @@ import { connect, createEvents } from './support.ts';
 /** More appends than a client sends before it opens a bulk stream. */
 const WARM_UP_APPENDS = 20;
 /** On a busy machine, a command can time out before its append is sent. */
-const ENTITY_ATTEMPTS_MAX = 5;
+const ENTITY_ATTEMPTS_MAX = 25;
 
 const ABORT_COLUMNS = [
   ...limitBy('AbortSignal.timeout'),
@@ -91,7 +91,8 @@ function buildEntityRow(
     async run(cell) {
       // Without a cached state, a command would wait for a linearizable read, and append nothing.
       // It also reads after an abort, so each attempt needs its own cache.
-      const caches = Array.from({ length: ENTITY_ATTEMPTS_MAX }, () => defineEntities(cell));
+      const attempts = cell.limitMs('AbortSignal.timeout') ? ENTITY_ATTEMPTS_MAX : 1;
+      const caches = Array.from({ length: attempts }, () => defineEntities(cell));
       for (const entities of caches) for (const id of listEntityIds(cell)) await entities.load(id);
       return cell.write(async () => {
         const entities = caches.pop();
