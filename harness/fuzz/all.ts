@@ -25,7 +25,9 @@ export const PROPERTIES: readonly Property[] = [
   ...peerProperties,
 ];
 
+const SHARES_TOTAL = PROPERTIES.reduce((sum, { share }) => sum + share, 0);
+
 /** The number of cases that a property gets out of a total of `runs`. */
 export function casesOf({ share }: Property, runs: number): number {
-  return Math.max(1, Math.round(share * runs));
+  return Math.max(1, Math.round((share / SHARES_TOTAL) * runs));
 }

@@ -11,7 +11,7 @@ export interface Cases {
 
 export interface Property {
   readonly name: string;
-  /** The property's share of all cases, from 0 to 1. */
+  /** The property's share of all cases, relative to the sum of all shares. */
   readonly share: number;
   readonly run: (cases: Cases) => Promise<void>;
 }
